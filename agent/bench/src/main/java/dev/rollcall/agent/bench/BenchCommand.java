@@ -10,6 +10,7 @@ import dev.rollcall.agent.cli.ExternalCommand;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
+/** The {@code rollcall bench} command, with one subcommand for each benchmark. */
 @Command(
         name = "bench",
         description =

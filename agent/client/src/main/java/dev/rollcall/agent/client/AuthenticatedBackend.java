@@ -17,8 +17,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the calls of a user. Logs in when the store requires it, and again when the token has expired. A refused call had no
- * effect and is repeated once. Any event loop.
+ * Adds a user's auth token to the calls of a backend. Logs in when the store requires it, and again when the token has
+ * expired. A refused call had no effect and is repeated once. May be called from any event loop.
  */
 public final class AuthenticatedBackend implements Backend {
     /** Errors that a new token can resolve. */

@@ -13,8 +13,9 @@ import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSessionContext;
 
 /**
- * TLS of Vert.x by OpenSSL, or by the JDK on platforms without Netty's native library. Clients verify the server at each
- * connection: resuming the last session would accept a server whose certificate has been revoked since.
+ * Vert.x TLS engine options that disable session resumption for clients. The engine is OpenSSL, or the JDK's on
+ * platforms without Netty's native library. Clients verify the server at each connection: resuming the last session
+ * would accept a server whose certificate has been revoked since.
  */
 public final class FullHandshakes extends SSLEngineOptions {
     @Override

@@ -2,7 +2,7 @@ package dev.rollcall.agent.grpc;
 
 import io.netty.handler.codec.http2.Http2Headers;
 
-/** Serves calls. Runs on the event loop of the call's connection, with its Vert.x context. */
+/** Handles incoming gRPC calls. Runs on the event loop of the call's connection, with its Vert.x context. */
 @FunctionalInterface
 public interface CallHandler {
     /**

@@ -1,6 +1,9 @@
 package dev.rollcall.agent.grpc;
 
-/** Receives what the client of one call does. Runs on the event loop of the call's connection, with its Vert.x context. */
+/**
+ * Receives the request messages and lifecycle events of one gRPC call. Runs on the event loop of the call's connection,
+ * with its Vert.x context.
+ */
 public interface CallListener {
     /** A request message has arrived, decompressed. Its bytes belong to the listener. */
     void message(byte[] message);

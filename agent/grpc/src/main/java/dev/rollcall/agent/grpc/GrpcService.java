@@ -1,7 +1,7 @@
 package dev.rollcall.agent.grpc;
 
 /**
- * What a server serves.
+ * The call handler of a gRPC server, with its message size limit and overload status.
  *
  * @param handler of all calls
  * @param maxMessageBytes largest request message, before and after decompression

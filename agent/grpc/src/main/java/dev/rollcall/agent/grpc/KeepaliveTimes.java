@@ -1,7 +1,7 @@
 package dev.rollcall.agent.grpc;
 
 /**
- * When HTTP/2 connections are tested with pings, and how often clients may send pings; in milliseconds.
+ * HTTP/2 keepalive policy of the server, in milliseconds.
  *
  * @param minTimeMs minimum interval of the pings of a client that has calls open; one that pings more often is disconnected
  * @param intervalMs time without a byte from the client after which the server sends a ping; 0 for never

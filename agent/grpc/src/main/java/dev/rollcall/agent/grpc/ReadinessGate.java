@@ -4,7 +4,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Holds back gRPC clients until the service is ready; its port listens already. Thread-safe. */
+/** Delays the server's HTTP/2 SETTINGS frame until the service is ready. Thread-safe. */
 public final class ReadinessGate {
     private final Set<Runnable> waiting = ConcurrentHashMap.newKeySet();
     private volatile @Nullable GrpcService service;

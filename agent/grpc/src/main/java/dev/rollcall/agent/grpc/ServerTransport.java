@@ -12,8 +12,8 @@ import java.lang.reflect.Proxy;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Vert.x transport that lets a server see its connections before Vert.x does: a handler that is stored in the context that listens
- * becomes the first one in the pipeline of the server channel.
+ * A Vert.x transport that lets a server intercept connections before Vert.x handles them. The handler stored in the
+ * listening context becomes the first one in the server channel's pipeline.
  */
 public final class ServerTransport implements Transport {
     /** Key of that handler in {@link Context#put}; it has to be sharable. */

@@ -7,7 +7,7 @@ import java.net.URI;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets gRPC channels find services by name, through any agent or member:
+ * Lets gRPC channels find services by name, through any agent or member.
  *
  * <pre>{@code
  * ManagedChannel channel = Grpc.newChannelBuilder("rollcall://127.0.0.1:2379/orders", InsecureChannelCredentials.create())

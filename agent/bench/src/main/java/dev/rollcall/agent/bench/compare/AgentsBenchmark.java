@@ -18,8 +18,9 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Many client agents on one cluster: time until all know all others, processor time and memory of the voters, and time until
- * all know a change. The agents run in one process, the class {@code AgentFleet} of the program.
+ * Measures a cluster with many client agents: time until all agents list all instances, processor time and memory of
+ * the voters, and propagation time of a change. The agents run in one process, the class {@code AgentFleet} of the
+ * program.
  */
 public final class AgentsBenchmark implements AutoCloseable {
     private static final int WARM_UP = 20;

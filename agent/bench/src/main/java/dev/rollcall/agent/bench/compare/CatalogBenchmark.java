@@ -24,8 +24,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Filtered queries to an agent with many instances. Each filter is also measured in an equivalent form that the index does not
- * support, so that the agent scans all instances.
+ * Measures filtered queries to an agent with many instances. Each filter is also measured in an equivalent form that
+ * the index does not support, so that the agent scans all instances.
  */
 public final class CatalogBenchmark implements AutoCloseable {
     private static final int INSTANCES_PER_SERVICE = 100;

@@ -21,8 +21,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Changes of one service with many subscribers, while the agent holds many other instances: time until the last
- * subscriber has the change, and the agent's processor time.
+ * Measures the time until a change of one service reaches all of its subscribers, and the agent's processor time. The
+ * agent also holds many other instances.
  */
 public final class SubscriberBenchmark implements AutoCloseable {
     private static final int INSTANCES_PER_SERVICE = 20;

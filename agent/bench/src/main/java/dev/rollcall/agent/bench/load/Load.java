@@ -1,6 +1,6 @@
 package dev.rollcall.agent.bench.load;
 
-/** A kind of load. */
+/** A workload that the load generator can run. */
 public interface Load {
     /** Creates what the load needs on the server. */
     Prepared prepare(ConnectionPool connections, LoadOptions options) throws InterruptedException;

@@ -7,7 +7,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * What is wrong with a cluster.
+ * Results of the checks that {@code rollcall doctor} runs on a cluster.
  *
  * @param agents the given agents, and those at the client URLs of the members
  */

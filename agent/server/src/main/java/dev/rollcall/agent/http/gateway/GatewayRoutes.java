@@ -35,9 +35,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes of the gateway. Unary calls are requests with one JSON object. Streams respond with one JSON object per line, or
- * per message of a WebSocket. One object can serve the routers of several event loops; its limits apply to all of them
- * together.
+ * Routes of etcd's JSON gateway, {@code /v3/}. Unary calls are requests with one JSON object. Streams respond with one
+ * JSON object per line, or per message of a WebSocket. One object can serve the routers of several event loops; its
+ * limits apply to all of them together.
  */
 public final class GatewayRoutes {
     private static final CrossOriginFilter ORIGINS = new CrossOriginFilter(GatewayErrors::sendHttp);

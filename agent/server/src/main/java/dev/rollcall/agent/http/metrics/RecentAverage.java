@@ -1,7 +1,9 @@
 package dev.rollcall.agent.http.metrics;
 
-/** Average of the latest durations: each one counts a tenth less than the next. Threads must not
- * record concurrently. */
+/**
+ * Exponentially weighted moving average of durations, with a decay of 0.9 per sample. Threads must not record
+ * concurrently.
+ */
 public final class RecentAverage {
     private static final double WEIGHT = 0.1;
     private static final double NANOS_PER_SECOND = 1e9;

@@ -32,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the wanted number of voters while this member is the leader: every second it makes the step that {@link VoterPlan}
- * returns. Runs on worker threads, one check at a time.
+ * Maintains the configured number of voters while this member is the leader. Every second it proposes the membership
+ * change that {@link VoterPlan} returns, if any. Runs on worker threads, one check at a time.
  */
 public final class Autopilot {
     private static final Logger log = LoggerFactory.getLogger(Autopilot.class);

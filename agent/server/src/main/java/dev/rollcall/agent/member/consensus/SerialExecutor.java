@@ -7,9 +7,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Runs tasks one at a time in the order they were posted, calls a timer, and after each batch {@link Work#afterBatch}.
- * The queue has no limit: callers must bound what they post. {@link #offer} has a limit, for messages that may be
- * dropped.
+ * Runs tasks one at a time, in submission order. It also runs a timer, and calls {@link Work#afterBatch} after each
+ * batch. The queue has no limit: callers must bound what they post. {@link #offer} has a limit, for messages that may
+ * be dropped.
  *
  * <p><b>Threads.</b> One thread at a time runs tasks: the executor's own thread, or an event loop that has just posted
  * a small task and calls {@link #runInline}, because waking a thread would cost more than the task. Each thread sees
