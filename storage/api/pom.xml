@@ -11,11 +11,6 @@
   <name>Rollcall :: storage :: api</name>
   <description>Messages and errors of the etcd v3 API.</description>
 
-  <properties>
-    <!-- There are no tests here. Without a test engine, surefire would fail if -Dtest selects tests of other modules. -->
-    <maven.test.skip>true</maven.test.skip>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>com.google.protobuf</groupId>
@@ -24,6 +19,16 @@
     <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.tngtech.archunit</groupId>
+      <artifactId>archunit-junit5</artifactId>
+      <scope>test</scope>
     </dependency>
   </dependencies>
 

@@ -1,0 +1,23 @@
+package dev.rollcall.examples.grpc;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+
+import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.lang.ArchRule;
+
+/** Checks the dependency rules of the name resolver. */
+@AnalyzeClasses(packages = "dev.rollcall.examples.grpc", importOptions = ImportOption.DoNotIncludeTests.class)
+class GrpcExampleRulesTest {
+    @ArchTest
+    static final ArchRule NO_PACKAGE_CYCLES =
+            slices().matching("dev.rollcall.examples.(**)").should().beFreeOfCycles();
+
+    @ArchTest
+    static final ArchRule PUBLIC_APIS_ONLY = noClasses()
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage("io.vertx..impl..", "io.vertx..internal..", "io.netty..internal..");
+}

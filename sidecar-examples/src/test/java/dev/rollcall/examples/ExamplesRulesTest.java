@@ -1,0 +1,23 @@
+package dev.rollcall.examples;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+
+import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.lang.ArchRule;
+
+/** Checks the dependency rules of the examples. */
+@AnalyzeClasses(packages = "dev.rollcall.examples", importOptions = ImportOption.DoNotIncludeTests.class)
+class ExamplesRulesTest {
+    @ArchTest
+    static final ArchRule NO_PACKAGE_CYCLES =
+            slices().matching("dev.rollcall.(**)").should().beFreeOfCycles();
+
+    @ArchTest
+    static final ArchRule PUBLIC_APIS_ONLY = noClasses()
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage("io.vertx..impl..", "io.vertx..internal..", "io.netty..internal..");
+}
