@@ -57,6 +57,32 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>module-dependencies</id>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <bannedDependencies>
+                  <message>sidecar-examples may use registry only</message>
+                  <excludes>
+                    <exclude>dev.rollcall:*:*:jar:compile</exclude>
+                    <exclude>dev.rollcall:*:*:jar:runtime</exclude>
+                  </excludes>
+                  <includes>
+                    <include>dev.rollcall:rollcall-registry</include>
+                  </includes>
+                </bannedDependencies>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <archive>

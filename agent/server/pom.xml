@@ -195,6 +195,38 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>module-dependencies</id>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <bannedDependencies>
+                  <message>agent/server may use raft, storage, storage/api, registry, agent/grpc and agent/client, and agent/cli in runtime scope only</message>
+                  <excludes>
+                    <exclude>dev.rollcall:*:*:jar:compile</exclude>
+                    <exclude>dev.rollcall:*:*:jar:runtime</exclude>
+                  </excludes>
+                  <includes>
+                    <include>dev.rollcall:rollcall-raft</include>
+                    <include>dev.rollcall:rollcall-storage</include>
+                    <include>dev.rollcall:rollcall-storage-api</include>
+                    <include>dev.rollcall:rollcall-registry</include>
+                    <include>dev.rollcall:rollcall-agent-grpc</include>
+                    <include>dev.rollcall:rollcall-agent-client</include>
+                    <include>dev.rollcall:rollcall-agent-cli:*:jar:runtime</include>
+                  </includes>
+                </bannedDependencies>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <!-- Real processes run the jar as it is shipped. -->
