@@ -54,26 +54,26 @@ final class RowCountChecksum {
             if (!row.next()) {
                 return null;
             }
-            RowCountChecksum census = new RowCountChecksum(row.getLong(1), row.getLong(2));
-            if (census.crc() != row.getLong(3)) {
+            RowCountChecksum checksum = new RowCountChecksum(row.getLong(1), row.getLong(2));
+            if (checksum.crc() != row.getLong(3)) {
                 throw new DamagedFileException(file.path(), "the row count has a bad checksum");
             }
-            return census;
+            return checksum;
         }
     }
 
     /** Computes the checksum from all rows. */
     static RowCountChecksum count(SqliteFile file) throws SQLException {
-        RowCountChecksum census = empty();
+        RowCountChecksum checksum = empty();
         for (Table table : Table.values()) {
             try (PreparedStatement select = file.prepare("SELECT " + table.counted);
                     ResultSet row = select.executeQuery()) {
                 while (row.next()) {
-                    census.add(table, row.getLong(1));
+                    checksum.add(table, row.getLong(1));
                 }
             }
         }
-        return census;
+        return checksum;
     }
 
     /** Stores the checksum with {@code INSERT OR REPLACE INTO census(id, rows, sum, crc) VALUES(1, ?, ?, ?)}. */

@@ -83,7 +83,7 @@ final class StateFile implements AutoCloseable {
             PreparedStatement deleteAuth,
             PreparedStatement authCrc,
             PreparedStatement putMeta,
-            PreparedStatement putCensus) {
+            PreparedStatement putRowChecksum) {
         static Statements of(SqliteFile file) throws SQLException {
             return new Statements(
                     file.prepare("INSERT INTO kv(rev, key, create_rev, ver, lease, tomb, crc, val)"
@@ -122,7 +122,7 @@ final class StateFile implements AutoCloseable {
         statements = Statements.of(file);
         rowChecksum = older ? RowCountChecksum.count(file) : readChecksum();
         if (older) {
-            rowChecksum.write(statements.putCensus());
+            rowChecksum.write(statements.putRowChecksum());
         }
         file.commit();
     }
@@ -174,7 +174,7 @@ final class StateFile implements AutoCloseable {
             put(member);
         }
         rowChecksum = RowCountChecksum.count(file);
-        rowChecksum.write(statements.putCensus());
+        rowChecksum.write(statements.putRowChecksum());
         file.commit();
         file.checkpoint();
     }
@@ -197,7 +197,7 @@ final class StateFile implements AutoCloseable {
                 write(batch);
             }
             put(batches.get(batches.size() - 1).meta());
-            rowChecksum.write(statements.putCensus());
+            rowChecksum.write(statements.putRowChecksum());
             file.commit();
         } catch (SQLException e) {
             throw file.failed("writing", e);
