@@ -67,44 +67,18 @@ final class StateFile implements AutoCloseable {
     /** Prepared again after an error, because the driver closes a failed statement. */
     private Statements statements;
 
-    private record Statements(
-            PreparedStatement insertKv,
-            PreparedStatement deleteKv,
-            PreparedStatement putLease,
-            PreparedStatement deleteLease,
-            PreparedStatement putAlarm,
-            PreparedStatement deleteAlarm,
-            PreparedStatement putMember,
-            PreparedStatement deleteMember,
-            PreparedStatement leaseCrc,
-            PreparedStatement alarmCrc,
-            PreparedStatement memberCrc,
-            PreparedStatement putAuth,
-            PreparedStatement deleteAuth,
-            PreparedStatement authCrc,
-            PreparedStatement putMeta,
-            PreparedStatement putRowChecksum) {
+    /** Statements that write a row of one table, delete it and read its checksum. */
+    private record TableStatements(PreparedStatement put, PreparedStatement delete, PreparedStatement crc) {}
+
+    /** Statements of the table {@code kv}, whose rows are never replaced. */
+    private record KvStatements(PreparedStatement insert, PreparedStatement delete) {}
+
+    private record Statements(KvStatements kv, TableStatements lease, TableStatements alarm, TableStatements member, TableStatements auth, PreparedStatement putMeta, PreparedStatement putRowChecksum) {
         static Statements of(SqliteFile file) throws SQLException {
-            return new Statements(
-                    file.prepare("INSERT INTO kv(rev, key, create_rev, ver, lease, tomb, crc, val)"
-                            + " VALUES(?, ?, ?, ?, ?, ?, ?, ?)"),
-                    file.prepare("DELETE FROM kv WHERE rev = ?"),
-                    file.prepare("INSERT OR REPLACE INTO lease(id, ttl_seconds, grant_index, crc) VALUES(?, ?, ?, ?)"),
-                    file.prepare("DELETE FROM lease WHERE id = ?"),
-                    file.prepare("INSERT OR REPLACE INTO alarm(member, type, crc) VALUES(?, ?, ?)"),
-                    file.prepare("DELETE FROM alarm WHERE member = ? AND type = ?"),
-                    file.prepare("INSERT OR REPLACE INTO member(id, name, role, peer_urls, client_urls, crc)"
-                            + " VALUES(?, ?, ?, ?, ?, ?)"),
-                    file.prepare("DELETE FROM member WHERE id = ?"),
-                    file.prepare("SELECT crc FROM lease WHERE id = ?"),
-                    file.prepare("SELECT crc FROM alarm WHERE member = ? AND type = ?"),
-                    file.prepare("SELECT crc FROM member WHERE id = ?"),
-                    file.prepare("INSERT OR REPLACE INTO auth(kind, name, data, crc) VALUES(?, ?, ?, ?)"),
-                    file.prepare("DELETE FROM auth WHERE kind = ? AND name = ?"),
-                    file.prepare("SELECT crc FROM auth WHERE kind = ? AND name = ?"),
-                    file.prepare("INSERT OR REPLACE INTO meta(id, applied, term, revision, compact_scheduled,"
-                            + " compact_finished, crc) VALUES(1, ?, ?, ?, ?, ?, ?)"),
-                    file.prepare("INSERT OR REPLACE INTO census(id, rows, sum, crc) VALUES(1, ?, ?, ?)"));
+            return new Statements(new KvStatements(file.prepare("INSERT INTO kv(rev, key, create_rev, ver, lease, tomb, crc, val)"
+                            + " VALUES(?, ?, ?, ?, ?, ?, ?, ?)"), file.prepare("DELETE FROM kv WHERE rev = ?")), new TableStatements(file.prepare("INSERT OR REPLACE INTO lease(id, ttl_seconds, grant_index, crc) VALUES(?, ?, ?, ?)"), file.prepare("DELETE FROM lease WHERE id = ?"), file.prepare("SELECT crc FROM lease WHERE id = ?")), new TableStatements(file.prepare("INSERT OR REPLACE INTO alarm(member, type, crc) VALUES(?, ?, ?)"), file.prepare("DELETE FROM alarm WHERE member = ? AND type = ?"), file.prepare("SELECT crc FROM alarm WHERE member = ? AND type = ?")), new TableStatements(file.prepare("INSERT OR REPLACE INTO member(id, name, role, peer_urls, client_urls, crc)"
+                            + " VALUES(?, ?, ?, ?, ?, ?)"), file.prepare("DELETE FROM member WHERE id = ?"), file.prepare("SELECT crc FROM member WHERE id = ?")), new TableStatements(file.prepare("INSERT OR REPLACE INTO auth(kind, name, data, crc) VALUES(?, ?, ?, ?)"), file.prepare("DELETE FROM auth WHERE kind = ? AND name = ?"), file.prepare("SELECT crc FROM auth WHERE kind = ? AND name = ?")), file.prepare("INSERT OR REPLACE INTO meta(id, applied, term, revision, compact_scheduled,"
+                            + " compact_finished, crc) VALUES(1, ?, ?, ?, ?, ?, ?)"), file.prepare("INSERT OR REPLACE INTO census(id, rows, sum, crc) VALUES(1, ?, ?, ?)"));
         }
     }
 
@@ -264,7 +238,7 @@ final class StateFile implements AutoCloseable {
         }
         for (long id : batch.deletedRows()) {
             yieldPeriodically();
-            if (delete(statements.deleteKv(), id)) {
+            if (delete(statements.kv().delete(), id)) {
                 rowChecksum.remove(RowCountChecksum.Table.KV, id);
             }
         }
@@ -274,8 +248,8 @@ final class StateFile implements AutoCloseable {
         }
         for (long id : batch.deletedLeases()) {
             yieldPeriodically();
-            subtract(RowCountChecksum.Table.LEASE, statements.leaseCrc(), id);
-            delete(statements.deleteLease(), id);
+            subtract(RowCountChecksum.Table.LEASE, statements.lease().crc(), id);
+            delete(statements.lease().delete(), id);
         }
         for (AlarmRow row : batch.alarms()) {
             yieldPeriodically();
@@ -284,9 +258,9 @@ final class StateFile implements AutoCloseable {
         for (AlarmRow row : batch.deletedAlarms()) {
             yieldPeriodically();
             subtract(row);
-            statements.deleteAlarm().setLong(1, row.memberId());
-            statements.deleteAlarm().setInt(2, row.type());
-            statements.deleteAlarm().executeUpdate();
+            statements.alarm().delete().setLong(1, row.memberId());
+            statements.alarm().delete().setInt(2, row.type());
+            statements.alarm().delete().executeUpdate();
         }
         for (MemberRow row : batch.members()) {
             yieldPeriodically();
@@ -294,8 +268,8 @@ final class StateFile implements AutoCloseable {
         }
         for (long id : batch.deletedMembers()) {
             yieldPeriodically();
-            subtract(RowCountChecksum.Table.MEMBER, statements.memberCrc(), id);
-            delete(statements.deleteMember(), id);
+            subtract(RowCountChecksum.Table.MEMBER, statements.member().crc(), id);
+            delete(statements.member().delete(), id);
         }
         if (!batch.auth().isEmpty()) {
             file.execute("PRAGMA user_version=" + FORMAT.version());
@@ -316,66 +290,66 @@ final class StateFile implements AutoCloseable {
     }
 
     private void insert(KvRow row) throws SQLException {
-        statements.insertKv().setLong(1, row.rowId());
-        statements.insertKv().setBytes(2, row.key());
-        statements.insertKv().setLong(3, row.createRevision());
-        statements.insertKv().setLong(4, row.version());
-        statements.insertKv().setLong(5, row.lease());
-        statements.insertKv().setInt(6, row.tombstone() ? 1 : 0);
-        statements.insertKv().setLong(7, row.crc());
-        statements.insertKv().setBytes(8, row.value());
-        statements.insertKv().executeUpdate();
+        statements.kv().insert().setLong(1, row.rowId());
+        statements.kv().insert().setBytes(2, row.key());
+        statements.kv().insert().setLong(3, row.createRevision());
+        statements.kv().insert().setLong(4, row.version());
+        statements.kv().insert().setLong(5, row.lease());
+        statements.kv().insert().setInt(6, row.tombstone() ? 1 : 0);
+        statements.kv().insert().setLong(7, row.crc());
+        statements.kv().insert().setBytes(8, row.value());
+        statements.kv().insert().executeUpdate();
         rowChecksum.add(RowCountChecksum.Table.KV, row.rowId());
     }
 
     private void put(LeaseRow row) throws SQLException {
-        subtract(RowCountChecksum.Table.LEASE, statements.leaseCrc(), row.id());
-        statements.putLease().setLong(1, row.id());
-        statements.putLease().setLong(2, row.ttlSeconds());
-        statements.putLease().setLong(3, row.grantIndex());
-        statements.putLease().setLong(4, rows.crc(row));
-        statements.putLease().executeUpdate();
+        subtract(RowCountChecksum.Table.LEASE, statements.lease().crc(), row.id());
+        statements.lease().put().setLong(1, row.id());
+        statements.lease().put().setLong(2, row.ttlSeconds());
+        statements.lease().put().setLong(3, row.grantIndex());
+        statements.lease().put().setLong(4, rows.crc(row));
+        statements.lease().put().executeUpdate();
         rowChecksum.add(RowCountChecksum.Table.LEASE, rows.crc(row));
     }
 
     private void put(AlarmRow row) throws SQLException {
         subtract(row);
-        statements.putAlarm().setLong(1, row.memberId());
-        statements.putAlarm().setInt(2, row.type());
-        statements.putAlarm().setLong(3, rows.crc(row));
-        statements.putAlarm().executeUpdate();
+        statements.alarm().put().setLong(1, row.memberId());
+        statements.alarm().put().setInt(2, row.type());
+        statements.alarm().put().setLong(3, rows.crc(row));
+        statements.alarm().put().executeUpdate();
         rowChecksum.add(RowCountChecksum.Table.ALARM, rows.crc(row));
     }
 
     private void put(MemberRow row) throws SQLException {
-        subtract(RowCountChecksum.Table.MEMBER, statements.memberCrc(), row.id());
-        statements.putMember().setLong(1, row.id());
-        statements.putMember().setString(2, row.name());
-        statements.putMember().setInt(3, row.role().code());
-        statements.putMember().setString(4, StateRows.lines(row.peerUrls()));
-        statements.putMember().setString(5, StateRows.lines(row.clientUrls()));
-        statements.putMember().setLong(6, rows.crc(row));
-        statements.putMember().executeUpdate();
+        subtract(RowCountChecksum.Table.MEMBER, statements.member().crc(), row.id());
+        statements.member().put().setLong(1, row.id());
+        statements.member().put().setString(2, row.name());
+        statements.member().put().setInt(3, row.role().code());
+        statements.member().put().setString(4, StateRows.lines(row.peerUrls()));
+        statements.member().put().setString(5, StateRows.lines(row.clientUrls()));
+        statements.member().put().setLong(6, rows.crc(row));
+        statements.member().put().executeUpdate();
         rowChecksum.add(RowCountChecksum.Table.MEMBER, rows.crc(row));
     }
 
     /** Writes the row, or deletes it if it has no data. */
     private void put(AuthRow row) throws SQLException {
-        statements.authCrc().setString(2, row.name());
-        subtract(RowCountChecksum.Table.AUTH, statements.authCrc(), row.kind().code());
+        statements.auth().crc().setString(2, row.name());
+        subtract(RowCountChecksum.Table.AUTH, statements.auth().crc(), row.kind().code());
         ByteString data = row.data();
         if (data == null) {
-            statements.deleteAuth().setString(2, row.name());
-            delete(statements.deleteAuth(), row.kind().code());
+            statements.auth().delete().setString(2, row.name());
+            delete(statements.auth().delete(), row.kind().code());
             return;
         }
         byte[] bytes = data.toByteArray();
         long crc = rows.crc(row.kind(), row.name(), bytes);
-        statements.putAuth().setInt(1, row.kind().code());
-        statements.putAuth().setString(2, row.name());
-        statements.putAuth().setBytes(3, bytes);
-        statements.putAuth().setLong(4, crc);
-        statements.putAuth().executeUpdate();
+        statements.auth().put().setInt(1, row.kind().code());
+        statements.auth().put().setString(2, row.name());
+        statements.auth().put().setBytes(3, bytes);
+        statements.auth().put().setLong(4, crc);
+        statements.auth().put().executeUpdate();
         rowChecksum.add(RowCountChecksum.Table.AUTH, crc);
     }
 
@@ -395,8 +369,8 @@ final class StateFile implements AutoCloseable {
     }
 
     private void subtract(AlarmRow row) throws SQLException {
-        statements.alarmCrc().setInt(2, row.type());
-        subtract(RowCountChecksum.Table.ALARM, statements.alarmCrc(), row.memberId());
+        statements.alarm().crc().setInt(2, row.type());
+        subtract(RowCountChecksum.Table.ALARM, statements.alarm().crc(), row.memberId());
     }
 
     /** Subtracts the current row with this id, if any, from the row checksum. */
