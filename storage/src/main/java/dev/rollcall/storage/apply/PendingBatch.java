@@ -85,14 +85,10 @@ final class PendingBatch implements RowChangeListener {
         StateBatch batch = new StateBatch(
                 firstIndex,
                 meta,
-                List.copyOf(rows),
-                longs(droppedRows),
-                List.copyOf(leases.values()),
-                longs(deletedLeases),
-                List.copyOf(alarms),
-                List.copyOf(deletedAlarms),
-                List.copyOf(members.values()),
-                new long[0],
+                new StateBatch.Changes<>(List.copyOf(rows), longs(droppedRows)),
+                new StateBatch.Changes<>(List.copyOf(leases.values()), longs(deletedLeases)),
+                new StateBatch.Alarms(List.copyOf(alarms), List.copyOf(deletedAlarms)),
+                new StateBatch.Changes<>(List.copyOf(members.values()), new long[0]),
                 List.copyOf(auth.values()));
         restart(meta.applied() + 1);
         return batch;

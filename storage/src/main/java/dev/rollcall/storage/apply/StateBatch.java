@@ -14,25 +14,34 @@ import java.util.List;
  *
  * @param firstIndex index of the first entry
  * @param meta position of the state after the last entry
- * @param rows new revisions
- * @param deletedRows ids of rows deleted by compaction
- * @param leases new or changed leases
- * @param deletedLeases ids of revoked leases
- * @param alarms raised alarms
- * @param deletedAlarms cleared alarms
- * @param members new or changed members
- * @param deletedMembers ids of deleted members
+ * @param rows new revisions, and rows deleted by compaction
+ * @param leases new, changed and revoked leases
+ * @param alarms raised and cleared alarms
+ * @param members new, changed and deleted members
  * @param auth new, changed and deleted rows of the auth store
  */
 public record StateBatch(
         long firstIndex,
         StateMeta meta,
-        List<KvRow> rows,
-        long[] deletedRows,
-        List<LeaseRow> leases,
-        long[] deletedLeases,
-        List<AlarmRow> alarms,
-        List<AlarmRow> deletedAlarms,
-        List<MemberRow> members,
-        long[] deletedMembers,
-        List<AuthRow> auth) {}
+        Changes<KvRow> rows,
+        Changes<LeaseRow> leases,
+        Alarms alarms,
+        Changes<MemberRow> members,
+        List<AuthRow> auth) {
+
+    /**
+     * Changes of one table.
+     *
+     * @param written new or changed rows
+     * @param deleted ids of deleted rows
+     */
+    public record Changes<R>(List<R> written, long[] deleted) {
+        /** Number of written and deleted rows. */
+        public int size() {
+            return written.size() + deleted.length;
+        }
+    }
+
+    /** Changes of the alarms, which have no ids. */
+    public record Alarms(List<AlarmRow> raised, List<AlarmRow> cleared) {}
+}

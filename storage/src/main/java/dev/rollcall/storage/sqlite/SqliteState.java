@@ -344,7 +344,7 @@ public final class SqliteState implements ValueLoader, AutoCloseable {
     private boolean flush(List<StateBatch> batches, Flushed flushed) {
         int rows = 0;
         for (StateBatch batch : batches) {
-            rows += batch.rows().size() + batch.deletedRows().length;
+            rows += batch.rows().size();
         }
         StateMeta meta = batches.get(batches.size() - 1).meta();
         long began = System.nanoTime();

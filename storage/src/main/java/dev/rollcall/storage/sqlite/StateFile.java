@@ -73,12 +73,41 @@ final class StateFile implements AutoCloseable {
     /** Statements of the table {@code kv}, whose rows are never replaced. */
     private record KvStatements(PreparedStatement insert, PreparedStatement delete) {}
 
-    private record Statements(KvStatements kv, TableStatements lease, TableStatements alarm, TableStatements member, TableStatements auth, PreparedStatement putMeta, PreparedStatement putRowChecksum) {
+    private record Statements(
+            KvStatements kv,
+            TableStatements lease,
+            TableStatements alarm,
+            TableStatements member,
+            TableStatements auth,
+            PreparedStatement putMeta,
+            PreparedStatement putRowChecksum) {
         static Statements of(SqliteFile file) throws SQLException {
-            return new Statements(new KvStatements(file.prepare("INSERT INTO kv(rev, key, create_rev, ver, lease, tomb, crc, val)"
-                            + " VALUES(?, ?, ?, ?, ?, ?, ?, ?)"), file.prepare("DELETE FROM kv WHERE rev = ?")), new TableStatements(file.prepare("INSERT OR REPLACE INTO lease(id, ttl_seconds, grant_index, crc) VALUES(?, ?, ?, ?)"), file.prepare("DELETE FROM lease WHERE id = ?"), file.prepare("SELECT crc FROM lease WHERE id = ?")), new TableStatements(file.prepare("INSERT OR REPLACE INTO alarm(member, type, crc) VALUES(?, ?, ?)"), file.prepare("DELETE FROM alarm WHERE member = ? AND type = ?"), file.prepare("SELECT crc FROM alarm WHERE member = ? AND type = ?")), new TableStatements(file.prepare("INSERT OR REPLACE INTO member(id, name, role, peer_urls, client_urls, crc)"
-                            + " VALUES(?, ?, ?, ?, ?, ?)"), file.prepare("DELETE FROM member WHERE id = ?"), file.prepare("SELECT crc FROM member WHERE id = ?")), new TableStatements(file.prepare("INSERT OR REPLACE INTO auth(kind, name, data, crc) VALUES(?, ?, ?, ?)"), file.prepare("DELETE FROM auth WHERE kind = ? AND name = ?"), file.prepare("SELECT crc FROM auth WHERE kind = ? AND name = ?")), file.prepare("INSERT OR REPLACE INTO meta(id, applied, term, revision, compact_scheduled,"
-                            + " compact_finished, crc) VALUES(1, ?, ?, ?, ?, ?, ?)"), file.prepare("INSERT OR REPLACE INTO census(id, rows, sum, crc) VALUES(1, ?, ?, ?)"));
+            return new Statements(
+                    new KvStatements(
+                            file.prepare("INSERT INTO kv(rev, key, create_rev, ver, lease, tomb, crc, val)"
+                                    + " VALUES(?, ?, ?, ?, ?, ?, ?, ?)"),
+                            file.prepare("DELETE FROM kv WHERE rev = ?")),
+                    new TableStatements(
+                            file.prepare(
+                                    "INSERT OR REPLACE INTO lease(id, ttl_seconds, grant_index, crc) VALUES(?, ?, ?, ?)"),
+                            file.prepare("DELETE FROM lease WHERE id = ?"),
+                            file.prepare("SELECT crc FROM lease WHERE id = ?")),
+                    new TableStatements(
+                            file.prepare("INSERT OR REPLACE INTO alarm(member, type, crc) VALUES(?, ?, ?)"),
+                            file.prepare("DELETE FROM alarm WHERE member = ? AND type = ?"),
+                            file.prepare("SELECT crc FROM alarm WHERE member = ? AND type = ?")),
+                    new TableStatements(
+                            file.prepare("INSERT OR REPLACE INTO member(id, name, role, peer_urls, client_urls, crc)"
+                                    + " VALUES(?, ?, ?, ?, ?, ?)"),
+                            file.prepare("DELETE FROM member WHERE id = ?"),
+                            file.prepare("SELECT crc FROM member WHERE id = ?")),
+                    new TableStatements(
+                            file.prepare("INSERT OR REPLACE INTO auth(kind, name, data, crc) VALUES(?, ?, ?, ?)"),
+                            file.prepare("DELETE FROM auth WHERE kind = ? AND name = ?"),
+                            file.prepare("SELECT crc FROM auth WHERE kind = ? AND name = ?")),
+                    file.prepare("INSERT OR REPLACE INTO meta(id, applied, term, revision, compact_scheduled,"
+                            + " compact_finished, crc) VALUES(1, ?, ?, ?, ?, ?, ?)"),
+                    file.prepare("INSERT OR REPLACE INTO census(id, rows, sum, crc) VALUES(1, ?, ?, ?)"));
         }
     }
 
@@ -232,41 +261,41 @@ final class StateFile implements AutoCloseable {
     record Size(long bytes, long inUseBytes) {}
 
     private void write(StateBatch batch) throws SQLException {
-        for (KvRow row : batch.rows()) {
+        for (KvRow row : batch.rows().written()) {
             yieldPeriodically();
             insert(row);
         }
-        for (long id : batch.deletedRows()) {
+        for (long id : batch.rows().deleted()) {
             yieldPeriodically();
             if (delete(statements.kv().delete(), id)) {
                 rowChecksum.remove(RowCountChecksum.Table.KV, id);
             }
         }
-        for (LeaseRow row : batch.leases()) {
+        for (LeaseRow row : batch.leases().written()) {
             yieldPeriodically();
             put(row);
         }
-        for (long id : batch.deletedLeases()) {
+        for (long id : batch.leases().deleted()) {
             yieldPeriodically();
             subtract(RowCountChecksum.Table.LEASE, statements.lease().crc(), id);
             delete(statements.lease().delete(), id);
         }
-        for (AlarmRow row : batch.alarms()) {
+        for (AlarmRow row : batch.alarms().raised()) {
             yieldPeriodically();
             put(row);
         }
-        for (AlarmRow row : batch.deletedAlarms()) {
+        for (AlarmRow row : batch.alarms().cleared()) {
             yieldPeriodically();
             subtract(row);
             statements.alarm().delete().setLong(1, row.memberId());
             statements.alarm().delete().setInt(2, row.type());
             statements.alarm().delete().executeUpdate();
         }
-        for (MemberRow row : batch.members()) {
+        for (MemberRow row : batch.members().written()) {
             yieldPeriodically();
             put(row);
         }
-        for (long id : batch.deletedMembers()) {
+        for (long id : batch.members().deleted()) {
             yieldPeriodically();
             subtract(RowCountChecksum.Table.MEMBER, statements.member().crc(), id);
             delete(statements.member().delete(), id);
@@ -336,7 +365,8 @@ final class StateFile implements AutoCloseable {
     /** Writes the row, or deletes it if it has no data. */
     private void put(AuthRow row) throws SQLException {
         statements.auth().crc().setString(2, row.name());
-        subtract(RowCountChecksum.Table.AUTH, statements.auth().crc(), row.kind().code());
+        subtract(
+                RowCountChecksum.Table.AUTH, statements.auth().crc(), row.kind().code());
         ByteString data = row.data();
         if (data == null) {
             statements.auth().delete().setString(2, row.name());

@@ -88,10 +88,10 @@ final class StateQueue {
      * @throws IllegalStateException if the batch does not follow the previous one, or the queue was closed
      */
     void put(StateBatch batch) {
-        int rows = batch.rows().size() + batch.deletedRows().length;
+        int rows = batch.rows().size();
         long size = BATCH_OVERHEAD_BYTES
-                + (long) ROW_OVERHEAD_BYTES * (rows + batch.leases().size() + batch.deletedLeases().length);
-        for (KvRow row : batch.rows()) {
+                + (long) ROW_OVERHEAD_BYTES * (rows + batch.leases().size());
+        for (KvRow row : batch.rows().written()) {
             size += row.key().length + row.value().length;
         }
         lock.lock();

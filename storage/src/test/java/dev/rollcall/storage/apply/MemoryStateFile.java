@@ -28,21 +28,21 @@ public final class MemoryStateFile implements StateImage, ValueLoader {
         if (batch.firstIndex() != meta.applied() + 1) {
             throw new IllegalStateException("batch from " + batch.firstIndex() + " after " + meta.applied());
         }
-        for (KvRow row : batch.rows()) {
+        for (KvRow row : batch.rows().written()) {
             if (rows.put(row.rowId(), row) != null) {
                 throw new IllegalStateException("row " + row.rowId() + " is written twice");
             }
         }
-        for (long row : batch.deletedRows()) {
+        for (long row : batch.rows().deleted()) {
             rows.remove(row);
         }
-        for (long lease : batch.deletedLeases()) {
+        for (long lease : batch.leases().deleted()) {
             leases.remove(lease);
         }
-        batch.leases().forEach(lease -> leases.put(lease.id(), lease));
-        batch.deletedAlarms().forEach(alarm -> alarms.remove(alarm.toString()));
-        batch.alarms().forEach(alarm -> alarms.put(alarm.toString(), alarm));
-        batch.members().forEach(member -> members.put(member.id(), member));
+        batch.leases().written().forEach(lease -> leases.put(lease.id(), lease));
+        batch.alarms().cleared().forEach(alarm -> alarms.remove(alarm.toString()));
+        batch.alarms().raised().forEach(alarm -> alarms.put(alarm.toString(), alarm));
+        batch.members().written().forEach(member -> members.put(member.id(), member));
         for (AuthRow row : batch.auth()) {
             auth.remove(row.kind() + row.name());
             if (row.data() != null) {

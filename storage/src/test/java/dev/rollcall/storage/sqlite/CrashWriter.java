@@ -121,14 +121,11 @@ final class CrashWriter implements SqliteLog.Completions {
         return new StateBatch(
                 index,
                 new StateMeta(index, entry.term(), index, 0, 0),
-                List.of(row),
-                index > ROWS_KEPT ? new long[] {KvRow.rowId(index - ROWS_KEPT, 0)} : new long[0],
-                List.of(),
-                new long[0],
-                List.of(),
-                List.of(),
-                List.of(),
-                new long[0],
+                new StateBatch.Changes<>(
+                        List.of(row), index > ROWS_KEPT ? new long[] {KvRow.rowId(index - ROWS_KEPT, 0)} : new long[0]),
+                new StateBatch.Changes<>(List.of(), new long[0]),
+                new StateBatch.Alarms(List.of(), List.of()),
+                new StateBatch.Changes<>(List.of(), new long[0]),
                 List.of());
     }
 

@@ -184,14 +184,10 @@ class SqliteStateTest {
         StateBatch bootstrap = new StateBatch(
                 1,
                 StateMeta.EMPTY,
-                List.of(),
-                new long[0],
-                List.of(),
-                new long[0],
-                List.of(),
-                List.of(),
-                List.of(member),
-                new long[0],
+                new StateBatch.Changes<>(List.of(), new long[0]),
+                new StateBatch.Changes<>(List.of(), new long[0]),
+                new StateBatch.Alarms(List.of(), List.of()),
+                new StateBatch.Changes<>(List.of(member), new long[0]),
                 List.of());
         state.submit(bootstrap);
 

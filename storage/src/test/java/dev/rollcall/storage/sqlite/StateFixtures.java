@@ -39,14 +39,10 @@ final class StateFixtures {
         return new StateBatch(
                 index,
                 new StateMeta(index, 1, index + 1, 0, 0),
-                rows,
-                deleted,
-                List.of(),
-                NONE,
-                List.of(),
-                List.of(),
-                List.of(),
-                NONE,
+                new StateBatch.Changes<>(rows, deleted),
+                new StateBatch.Changes<>(List.of(), NONE),
+                new StateBatch.Alarms(List.of(), List.of()),
+                new StateBatch.Changes<>(List.of(), NONE),
                 List.of());
     }
 
@@ -61,14 +57,10 @@ final class StateFixtures {
         return new StateBatch(
                 index,
                 new StateMeta(index, 2, index + 1, 5, 4),
-                List.of(),
-                NONE,
-                leases,
-                deletedLeases,
-                alarms,
-                deletedAlarms,
-                members,
-                deletedMembers,
+                new StateBatch.Changes<>(List.of(), NONE),
+                new StateBatch.Changes<>(leases, deletedLeases),
+                new StateBatch.Alarms(alarms, deletedAlarms),
+                new StateBatch.Changes<>(members, deletedMembers),
                 List.of());
     }
 

@@ -80,14 +80,10 @@ final class StorageBench implements SqliteLog.Completions {
             state.submit(new StateBatch(
                     first,
                     last.meta(),
-                    rows,
-                    last.deletedRows(),
+                    new StateBatch.Changes<>(rows, last.rows().deleted()),
                     last.leases(),
-                    last.deletedLeases(),
                     last.alarms(),
-                    last.deletedAlarms(),
                     last.members(),
-                    last.deletedMembers(),
                     List.of()));
         }
         return index;
