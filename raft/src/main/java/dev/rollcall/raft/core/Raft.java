@@ -289,11 +289,12 @@ public final class Raft {
         return new RaftStatus(
                 state.self(),
                 state.role.softState(),
-                state.log.base() + 1,
-                state.log.commit(),
-                state.apply.applied(),
-                state.log.lastIndex(),
-                state.persistence.durableIndex(),
+                new RaftStatus.LogIndices(
+                        state.log.base() + 1,
+                        state.log.commit(),
+                        state.apply.applied(),
+                        state.log.lastIndex(),
+                        state.persistence.durableIndex()),
                 state.membership,
                 leader == null ? 0 : leader.transferTarget(),
                 List.copyOf(followers));

@@ -7,11 +7,7 @@ import java.util.List;
  *
  * @param id ID of this member
  * @param softState term, leader and role
- * @param firstIndex index of the first entry in the log
- * @param commit highest index known to be committed
- * @param applied highest index reported as applied
- * @param lastIndex index of the last entry
- * @param durableIndex index up to which the local log is durable
+ * @param log indices of the local log
  * @param membership configuration in effect
  * @param transferTarget target of the leadership transfer in progress, 0 if none
  * @param followers the leader's view of all other members, by ID; empty unless this member is the leader
@@ -19,14 +15,31 @@ import java.util.List;
 public record RaftStatus(
         long id,
         SoftState softState,
-        long firstIndex,
-        long commit,
-        long applied,
-        long lastIndex,
-        long durableIndex,
+        LogIndices log,
         Membership membership,
         long transferTarget,
         List<Follower> followers) {
+
+    /** Highest index known to be committed. */
+    public long commit() {
+        return log.commit();
+    }
+
+    /** Index of the last entry. */
+    public long lastIndex() {
+        return log.last();
+    }
+
+    /**
+     * Indices of a member's log.
+     *
+     * @param first index of the first entry in the log
+     * @param commit highest index known to be committed
+     * @param applied highest index reported as applied
+     * @param last index of the last entry
+     * @param durable index up to which the local log is durable
+     */
+    public record LogIndices(long first, long commit, long applied, long last, long durable) {}
 
     /**
      * @param id ID of the follower

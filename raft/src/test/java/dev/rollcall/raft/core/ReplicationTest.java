@@ -51,7 +51,7 @@ class ReplicationTest {
         cluster.settle();
         assertEquals(List.of("a"), cluster.member(1).appliedCommands());
         RaftStatus status = cluster.member(1).driver().status();
-        assertTrue(status.durableIndex() < status.commit());
+        assertTrue(status.log().durable() < status.commit());
     }
 
     @Test

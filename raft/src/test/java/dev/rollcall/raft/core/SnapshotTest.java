@@ -39,7 +39,7 @@ class SnapshotTest {
         cluster.heal();
         cluster.run(20);
         assertEquals(51, commit(cluster, 3));
-        assertEquals(52, cluster.member(3).driver().status().firstIndex());
+        assertEquals(52, cluster.member(3).driver().status().log().first());
         assertTrue(cluster.delivered(Message.SnapshotChunk.class).size() > 1);
         assertCaughtUp(cluster, 3);
         cluster.member(3).crashAndRestart();

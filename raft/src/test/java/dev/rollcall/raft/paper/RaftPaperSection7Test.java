@@ -26,8 +26,8 @@ class RaftPaperSection7Test {
         cluster.member(1).propose("a", "b");
         cluster.settle();
         cluster.member(2).truncate(2);
-        assertEquals(3, cluster.member(2).driver().status().firstIndex());
-        assertEquals(1, cluster.member(1).driver().status().firstIndex());
+        assertEquals(3, cluster.member(2).driver().status().log().first());
+        assertEquals(1, cluster.member(1).driver().status().log().first());
         cluster.member(1).propose("c");
         cluster.settle();
         assertEquals(List.of("a", "b", "c"), cluster.member(2).appliedCommands());
@@ -121,7 +121,7 @@ class RaftPaperSection7Test {
         cluster.finishWork();
         assertEquals(4, three.driver().status().lastIndex());
         assertEquals(2, three.driver().status().commit(), "all entries in the snapshot are committed");
-        assertEquals(1, three.driver().status().firstIndex());
+        assertEquals(1, three.driver().status().log().first());
     }
 
     @Test

@@ -25,11 +25,15 @@ final class StateText {
                 + " term=" + member.term()
                 + " vote=" + orNone(member.vote())
                 + " leader=" + orNone(member.leader())
-                + (status.firstIndex() > 1 ? " first=" + status.firstIndex() : "")
+                + (status.log().first() > 1 ? " first=" + status.log().first() : "")
                 + " last=" + status.lastIndex()
-                + (status.durableIndex() == status.lastIndex() ? "" : " durable=" + status.durableIndex())
+                + (status.log().durable() == status.lastIndex()
+                        ? ""
+                        : " durable=" + status.log().durable())
                 + " commit=" + status.commit()
-                + (status.applied() == status.commit() ? "" : " applied=" + status.applied());
+                + (status.log().applied() == status.commit()
+                        ? ""
+                        : " applied=" + status.log().applied());
         return status.transferTarget() == 0 ? text : text + " transfer=" + status.transferTarget();
     }
 

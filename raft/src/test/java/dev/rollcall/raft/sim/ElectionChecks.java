@@ -142,7 +142,7 @@ final class ElectionChecks {
                 term);
         for (long change : observed.changes) {
             Check.that(
-                    change > observed.commit || change <= status.applied(),
+                    change > observed.commit || change <= status.log().applied(),
                     "(12) node %s campaigns in term %s before it has applied the committed change at index %s",
                     node.id(),
                     term,

@@ -111,9 +111,10 @@ final class Invariants {
                 observed.hard.term());
         DurableLog disk = node.disk().durable();
         Check.that(
-                disk.recover(status.applied()).equals(disk.recover(status.applied())),
+                disk.recover(status.log().applied())
+                        .equals(disk.recover(status.log().applied())),
                 "(20) repeated recovery returns different results");
-        for (long index = Math.max(disk.base(), status.applied()) + 1; index <= disk.lastIndex(); index++) {
+        for (long index = Math.max(disk.base(), status.log().applied()) + 1; index <= disk.lastIndex(); index++) {
             if (disk.entry(index).kind() == EntryKind.CONFIG) {
                 observed.changes.add(index);
             }
@@ -121,8 +122,8 @@ final class Invariants {
         observed.term = status.softState().term();
         observed.membership = status.membership();
         observed.commit = status.commit();
-        observed.applied = status.applied();
-        observed.checkedApplied = status.applied();
+        observed.applied = status.log().applied();
+        observed.checkedApplied = status.log().applied();
     }
 
     /** A node passes a write to its disk. */
@@ -281,10 +282,10 @@ final class Invariants {
                     observed.membership);
         } else if (message instanceof Message.SnapshotOffer offer) {
             Check.that(
-                    offer.snapshot().index() <= node.status().applied(),
+                    offer.snapshot().index() <= node.status().log().applied(),
                     "(14) %s sent, but the applied index is %s",
                     message,
-                    node.status().applied());
+                    node.status().log().applied());
         }
         elections.sent(node, message);
     }
@@ -330,7 +331,7 @@ final class Invariants {
                 status.commit(),
                 observed.commit);
         Check.that(
-                status.applied() <= status.commit() && status.commit() <= status.lastIndex(),
+                status.log().applied() <= status.commit() && status.commit() <= status.lastIndex(),
                 "(8) node %s: applied, commit and last index are not ascending in %s",
                 node.id(),
                 status);
@@ -341,10 +342,10 @@ final class Invariants {
                 status.lastIndex(),
                 observed.memory.last());
         Check.that(
-                observed.durable.matches(observed.memory, status.durableIndex()),
+                observed.durable.matches(observed.memory, status.log().durable()),
                 "(10) node %s reports durable index %s, but the entries are not on disk",
                 node.id(),
-                status.durableIndex());
+                status.log().durable());
         elections.check(node, status);
         leaders.checkCommit(node, status);
         if (soft.role() == Role.LEADER) {
@@ -372,7 +373,7 @@ final class Invariants {
         observed.term = status.softState().term();
         observed.role = status.softState().role();
         observed.commit = status.commit();
-        observed.applied = status.applied();
+        observed.applied = status.log().applied();
         observed.membership = status.membership();
         while (!observed.changes.isEmpty() && observed.changes.getFirst() <= observed.applied) {
             observed.changes.removeFirst();

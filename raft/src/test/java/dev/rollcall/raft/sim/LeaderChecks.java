@@ -43,7 +43,8 @@ final class LeaderChecks {
         if (isDurableOnQuorum(observed.membership, index) || isDurableOnQuorum(status.membership(), index)) {
             return true;
         }
-        for (Membership between : truth.membershipsBetween(observed.applied, status.applied())) {
+        for (Membership between :
+                truth.membershipsBetween(observed.applied, status.log().applied())) {
             if (isDurableOnQuorum(between, index)) {
                 return true;
             }
@@ -170,7 +171,7 @@ final class LeaderChecks {
         RaftStatus status = node.status();
         for (long other : observed.changes) {
             Check.that(
-                    other <= status.applied(),
+                    other <= status.log().applied(),
                     "(12) leader %s proposes a membership change at index %s before the one at index %s is applied",
                     node.id(),
                     entry.index(),

@@ -238,7 +238,7 @@ final class SimNode {
     /** Writes the current state to the state file. Returns false if the durable log does not reach that far yet. */
     boolean checkpoint() {
         SimStateMachine current = machine;
-        if (current == null || current.applied() > status().durableIndex()) {
+        if (current == null || current.applied() > status().log().durable()) {
             return false;
         }
         if (current.applied() > stateFile.applied()) {

@@ -47,16 +47,16 @@ public final class LogTruncation implements RaftComponent {
     public void onTimer(long nowNanos) {
         SqliteState state = file.get();
         RaftStatus status = driver.get().status();
-        long safe = Math.min(state.checkpointedIndex(), status.applied());
-        long wanted = Math.max(status.applied() - limits.catchUpEntries(), log.tailStart());
-        boolean behind = status.applied() - safe >= limits.count() || log.tailStart() > safe;
+        long safe = Math.min(state.checkpointedIndex(), status.log().applied());
+        long wanted = Math.max(status.log().applied() - limits.catchUpEntries(), log.tailStart());
+        boolean behind = status.log().applied() - safe >= limits.count() || log.tailStart() > safe;
         if (behind && state.flushedIndex() > safe && nowNanos - checkpointRequestedNanos >= REQUEST_INTERVAL_NANOS) {
             checkpointRequestedNanos = nowNanos;
             state.checkpointSoon();
         }
         long sent = Math.min(driver.get().truncatableThrough(), keepsAbove.getAsLong());
         long through = Math.min(Math.min(safe, wanted), sent);
-        if (through >= status.firstIndex() && isWorthTruncating(through, nowNanos)) {
+        if (through >= status.log().first() && isWorthTruncating(through, nowNanos)) {
             log.truncate(through);
         }
     }
