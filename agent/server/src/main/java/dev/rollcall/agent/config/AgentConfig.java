@@ -253,8 +253,7 @@ public record AgentConfig(
      * @param forceNewCluster turn this member into a single-member cluster after a permanent loss of quorum
      * @param strictReconfigCheck reject membership changes that would cost the cluster its quorum
      * @param voters how the leader replaces voters
-     * @param heartbeatMs milliseconds between a leader's heartbeats
-     * @param electionMs minimum election timeout in milliseconds
+     * @param timing heartbeat interval and election timeout
      */
     public record Cluster(
             List<HttpUrl> listenPeerUrls,
@@ -266,8 +265,7 @@ public record AgentConfig(
             boolean forceNewCluster,
             boolean strictReconfigCheck,
             Voters voters,
-            int heartbeatMs,
-            int electionMs) {
+            Timing timing) {
         /** The same settings for a new member of a running cluster. */
         public Cluster joining(List<HttpUrl> peerUrls, Map<String, List<HttpUrl>> members) {
             return with(peerUrls, members, true);
@@ -289,10 +287,17 @@ public record AgentConfig(
                     false,
                     strictReconfigCheck,
                     voters,
-                    heartbeatMs,
-                    electionMs);
+                    timing);
         }
     }
+
+    /**
+     * Timing of heartbeats and elections.
+     *
+     * @param heartbeatMs milliseconds between a leader's heartbeats
+     * @param electionMs minimum election timeout in milliseconds
+     */
+    public record Timing(int heartbeatMs, int electionMs) {}
 
     /**
      * An etcd cluster in which the members of a new cluster find each other.

@@ -124,8 +124,7 @@ final class ClusterFlags {
                 Values.read(settings.get(Flag.FORCE_NEW_CLUSTER), false, Values::goBool),
                 Values.read(settings.get(Flag.STRICT_RECONFIG_CHECK), true, Values::goBool),
                 voters(),
-                heartbeatMs,
-                electionMs);
+                new AgentConfig.Timing(heartbeatMs, electionMs));
     }
 
     /** Whether the operator decides which members the cluster has. */

@@ -89,7 +89,7 @@ public final class ConfigLoader {
                 tls,
                 DnsFlags.read(settings),
                 cluster,
-                limits(cluster.electionMs()),
+                limits(cluster.timing().electionMs()),
                 new AgentConfig.Snapshots(
                         number(Flag.SNAPSHOT_COUNT, 10_000, 1, 1_000_000_000),
                         number(Flag.SNAPSHOT_CATCHUP_ENTRIES, 10_000, 0, 1_000_000_000),

@@ -131,7 +131,7 @@ public final class Member {
         long timeoutMs = config.limits().requestTimeout().toMillis();
         ReplicatedState state = files.state();
         this.consensus = new Consensus(fatal, events);
-        this.heartbeats = new LateHeartbeats(config.cluster().heartbeatMs());
+        this.heartbeats = new LateHeartbeats(config.cluster().timing().heartbeatMs());
         this.leases = new LeaderLeases(state.lessor(), this::expire);
         this.address = new MemberAddress(config, state.members(), self, files.addresses());
         this.table = new LocalMemberTable(files, address, this::reads);
@@ -226,10 +226,10 @@ public final class Member {
     }
 
     private RaftDriver driver(long self) {
-        int election = Math.max(2, config.cluster().electionMs() / 10);
+        int election = Math.max(2, config.cluster().timing().electionMs() / 10);
         // Simultaneous pre-votes are resolved in a fixed order, so a small spread of election timeouts is enough.
         RaftConfig raft = RaftConfig.defaults(self)
-                .withTicks(Math.max(1, config.cluster().heartbeatMs() / 10), election, election + election / 2)
+                .withTicks(Math.max(1, config.cluster().timing().heartbeatMs() / 10), election, election + election / 2)
                 .withMemory(space().pendingBytes(heap.uncommittedBytes()), HEAP.logCacheBytes(), APPLY_BYTES);
         return new RaftDriver(
                 raft,
@@ -447,7 +447,7 @@ public final class Member {
         }
         consensus.post(() -> consensus.driver().transferLeadership(0));
         long deadline = System.nanoTime()
-                + TimeUnit.MILLISECONDS.toNanos(config.cluster().electionMs());
+                + TimeUnit.MILLISECONDS.toNanos(config.cluster().timing().electionMs());
         while (info.soft().role() == Role.LEADER && System.nanoTime() - deadline < 0) {
             LockSupport.parkNanos(Consensus.TICK_NANOS);
         }

@@ -87,7 +87,7 @@ class ConfigFileTest {
                 watch-progress-notify-interval: 5000000000
                 """, List.of(), Map.of());
         assertEquals("other", config.cluster().token());
-        assertEquals(200, config.cluster().heartbeatMs());
+        assertEquals(200, config.cluster().timing().heartbeatMs());
         assertEquals(2, config.listen().clientUrls().size());
         assertFalse(config.cluster().strictReconfigCheck());
         assertEquals(LogLevel.DEBUG, config.log().level());
@@ -107,7 +107,7 @@ class ConfigFileTest {
                 new AgentConfig.Keepalive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ofSeconds(30)),
                 config.limits().keepalive());
         assertEquals(Duration.ofMinutes(10), config.limits().watchProgressNotifyInterval());
-        assertEquals(200, config.cluster().heartbeatMs());
+        assertEquals(200, config.cluster().timing().heartbeatMs());
     }
 
     @Test

@@ -43,8 +43,8 @@ class ConfigLoaderTest {
         AgentConfig.Cluster cluster = config.cluster();
         assertEquals(Map.of("default", List.of(new HttpUrl("localhost", 2380))), cluster.initialCluster());
         assertEquals("etcd-cluster", cluster.token());
-        assertEquals(100, cluster.heartbeatMs());
-        assertEquals(1_000, cluster.electionMs());
+        assertEquals(100, cluster.timing().heartbeatMs());
+        assertEquals(1_000, cluster.timing().electionMs());
         AgentConfig.Limits limits = config.limits();
         assertEquals(128, limits.maxTxnOps());
         assertEquals(1_572_864, limits.maxRequestBytes());
@@ -392,7 +392,7 @@ class ConfigLoaderTest {
                         + " --max-concurrent-streams 4294967295 --auto-compaction-retention 2 --log-format console"
                         + " --log-level fatal --drain-delay 1m30s --host-whitelist A.example,*",
                 HOST);
-        assertEquals(200, config.cluster().heartbeatMs());
+        assertEquals(200, config.cluster().timing().heartbeatMs());
         assertEquals(Duration.ofSeconds(9), config.limits().requestTimeout());
         assertEquals(Long.MAX_VALUE, config.limits().quotaBackendBytes());
         assertEquals(Integer.MAX_VALUE, config.limits().maxConcurrentStreams());
