@@ -12,8 +12,7 @@ import java.util.stream.Stream;
  * @param name empty for a member that was never started
  * @param responds whether it responded to the agent that returned the list
  * @param applied index of the last applied entry; 0 if it does not respond
- * @param dbSizeBytes size of its store; 0 if it does not respond
- * @param dbQuotaBytes maximum size of its store; 0 if it does not respond
+ * @param store sizes of its store; all 0 if it does not respond
  * @param errors errors that it reports, such as alarms
  */
 record ListedMember(
@@ -23,12 +22,13 @@ record ListedMember(
         boolean leader,
         boolean responds,
         long applied,
-        long dbSizeBytes,
-        long dbSizeInUseBytes,
-        long dbQuotaBytes,
+        StoreSize store,
         List<String> errors,
         List<String> peerUrls,
         List<String> clientUrls) {
+
+    /** Size of a store, the part in use and the maximum size. */
+    record StoreSize(long bytes, long inUseBytes, long quotaBytes) {}
 
     static List<ListedMember> parse(String list) {
         return objects(new JsonArray(list)).map(ListedMember::of).toList();
@@ -42,9 +42,7 @@ record ListedMember(
                 Boolean.TRUE.equals(member.getValue("leader")),
                 member.getValue("term") != null,
                 number(member, "applied"),
-                number(member, "dbSize"),
-                number(member, "dbSizeInUse"),
-                number(member, "dbQuota"),
+                new StoreSize(number(member, "dbSize"), number(member, "dbSizeInUse"), number(member, "dbQuota")),
                 strings(member, "errors"),
                 urls(member, "peerUrls"),
                 urls(member, "clientUrls"));

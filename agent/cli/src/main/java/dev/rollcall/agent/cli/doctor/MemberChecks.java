@@ -151,17 +151,20 @@ final class MemberChecks {
     static Check space(ClusterReport report) {
         List<Finding> findings = new ArrayList<>();
         ListedMember largest = report.members().stream()
-                .max(Comparator.comparing(ListedMember::dbSizeBytes))
+                .max(Comparator.comparingLong(member -> member.store().bytes()))
                 .orElse(null);
-        if (largest == null || largest.dbSizeBytes() == 0) {
+        if (largest == null || largest.store().bytes() == 0) {
             return Check.skipped("space", "no member responds");
         }
-        if (largest.dbQuotaBytes() > 0 && largest.dbSizeBytes() > FULL * largest.dbQuotaBytes()) {
+        if (largest.store().quotaBytes() > 0
+                && largest.store().bytes() > FULL * largest.store().quotaBytes()) {
             findings.add(new Finding(
-                    "the store of " + largest.label() + " has " + size(largest.dbSizeBytes()) + " of at most "
-                            + size(largest.dbQuotaBytes()) + ", then writes are refused",
-                    largest.dbSizeInUseBytes() < FULL * largest.dbSizeBytes()
-                            ? "run 'etcdctl defrag --cluster': " + size(largest.dbSizeInUseBytes()) + " are in use"
+                    "the store of " + largest.label() + " has "
+                            + size(largest.store().bytes()) + " of at most "
+                            + size(largest.store().quotaBytes()) + ", then writes are refused",
+                    largest.store().inUseBytes() < FULL * largest.store().bytes()
+                            ? "run 'etcdctl defrag --cluster': "
+                                    + size(largest.store().inUseBytes()) + " are in use"
                             : "delete keys that are not needed, or raise --quota-backend-bytes on all members"));
         }
         report.agents().forEach((name, agent) -> {
@@ -181,7 +184,7 @@ final class MemberChecks {
                         "delete keys that are not needed, or give all members more memory (-Xmx)"));
             }
         });
-        return Check.of("space", "the store has " + size(largest.dbSizeBytes()), findings);
+        return Check.of("space", "the store has " + size(largest.store().bytes()), findings);
     }
 
     private static String size(long bytes) {
