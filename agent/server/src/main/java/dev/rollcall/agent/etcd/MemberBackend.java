@@ -62,7 +62,7 @@ public final class MemberBackend implements Backend, AutoCloseable {
 
     private static final long HASH_WAIT_MS = 60_000;
 
-    private record Loop(WatchHub watches, LeaderMonitor leaderLoss) {}
+    private record EventLoopState(WatchHub watches, LeaderMonitor leaderLoss) {}
 
     private final Vertx vertx;
     private final MemberComponents parts;
@@ -75,7 +75,7 @@ public final class MemberBackend implements Backend, AutoCloseable {
     private final Authentication authentication;
     private final Access access;
     private final AuthService auth;
-    private final Map<Thread, Loop> loops = new ConcurrentHashMap<>();
+    private final Map<Thread, EventLoopState> loops = new ConcurrentHashMap<>();
     private final OpenStreams openStreams;
     private final ReadWorkers readWorkers;
     private final ReadWorkers hashWorkers;
@@ -235,7 +235,7 @@ public final class MemberBackend implements Backend, AutoCloseable {
     }
 
     private StreamCall serve(EtcdMethod method, CallContext context, StreamSink sink) {
-        Loop loop = loop();
+        EventLoopState loop = loop();
         ServedStream stream = switch (method) {
             case WATCH ->
                 new WatchStream(
@@ -297,14 +297,14 @@ public final class MemberBackend implements Backend, AutoCloseable {
     }
 
     /** State of the current event loop. The key is the thread, because one event loop has many contexts. */
-    private Loop loop() {
+    private EventLoopState loop() {
         if (!Context.isOnEventLoopThread()) {
             throw new IllegalStateException("a stream must be opened on an event loop");
         }
         Context context = vertx.getOrCreateContext();
         return loops.computeIfAbsent(
                 Thread.currentThread(),
-                thread -> new Loop(
+                thread -> new EventLoopState(
                         new WatchHub(
                                 vertx,
                                 context,
