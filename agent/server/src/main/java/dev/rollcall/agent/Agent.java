@@ -3,11 +3,11 @@ package dev.rollcall.agent;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.config.ConfiguredRole;
 import dev.rollcall.agent.config.Flag;
 import dev.rollcall.agent.config.HeapShares;
 import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.config.OpenFileLimit;
-import dev.rollcall.agent.config.Role;
 import dev.rollcall.agent.dns.DnsServer;
 import dev.rollcall.agent.etcd.rpc.EtcdGrpcService;
 import dev.rollcall.agent.grpc.ClientConnections;
@@ -104,7 +104,7 @@ public final class Agent {
     private Agent(AgentConfig config) {
         this.systemd = SystemdNotifier.to(System.getenv("NOTIFY_SOCKET"));
         this.config = config;
-        if (config.role() != Role.VOTER) {
+        if (config.role() != ConfiguredRole.VOTER) {
             recovery.done();
         }
         this.vertx = ServerTransport.vertx(new VertxOptions()
@@ -208,7 +208,7 @@ public final class Agent {
      * configuration error.
      */
     private SocketAddress replaceLostAddress(SocketAddress given) {
-        if (config.role() != Role.VOTER || !HostAddress.isUnassigned(given.host())) {
+        if (config.role() != ConfiguredRole.VOTER || !HostAddress.isUnassigned(given.host())) {
             return given;
         }
         return Optional.ofNullable(new AddressFile(config.dataDir()).read().get(given.host()))
@@ -236,7 +236,7 @@ public final class Agent {
 
     /** Takes time in proportion to the size of the store. */
     private Components recover() {
-        boolean voter = config.role() == Role.VOTER;
+        boolean voter = config.role() == ConfiguredRole.VOTER;
         AgentRole role = switch (config.role()) {
             case VOTER -> new VoterRole(vertx, config, metrics, this::exitRemoved, recovery);
             case AUTO -> new AutoRole(vertx, config, metrics);
@@ -345,7 +345,7 @@ public final class Agent {
         created.role().followAddress(address -> addressChanged(discovery, address));
         outageTimer =
                 OutageWatch.start(vertx, created.role(), discovery.registry().table());
-        if (config.role() == Role.VOTER) {
+        if (config.role() == ConfiguredRole.VOTER) {
             IdleCheck.start(vertx); // the heap of other agents hardly grows
         }
         serving = true;

@@ -4,8 +4,8 @@ import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.config.ConfiguredRole;
 import dev.rollcall.agent.config.HeapShares;
-import dev.rollcall.agent.config.Role;
 import dev.rollcall.agent.dns.DnsServer;
 import dev.rollcall.agent.http.MemberList;
 import dev.rollcall.agent.http.consul.AgentInfo;
@@ -66,7 +66,7 @@ final class Discovery {
         this.config = config;
         this.dns = dns;
         this.ownAddresses = ownAddresses;
-        boolean voter = config.role() == Role.VOTER;
+        boolean voter = config.role() == ConfiguredRole.VOTER;
         Backend own = role.backendAs(config.auth().agent());
         Backend ofQueries = role.backendAs(config.auth().reader());
         EtcdClient queries = new EtcdClient(vertx, ofQueries);

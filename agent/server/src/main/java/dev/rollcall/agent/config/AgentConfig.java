@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param flags the flags that were set, one line each, without secrets
  */
 public record AgentConfig(
-        Role role,
+        ConfiguredRole role,
         String name,
         String agentId,
         String hostName,
@@ -69,10 +69,10 @@ public record AgentConfig(
      * @param endpoints client URLs of members
      */
     public AgentConfig joining(List<String> endpoints) {
-        return with(Role.AUTO, cluster.joining(cluster.initialAdvertisePeerUrls(), Map.of()), endpoints);
+        return with(ConfiguredRole.AUTO, cluster.joining(cluster.initialAdvertisePeerUrls(), Map.of()), endpoints);
     }
 
-    private AgentConfig with(Role otherRole, Cluster otherCluster, List<String> endpoints) {
+    private AgentConfig with(ConfiguredRole otherRole, Cluster otherCluster, List<String> endpoints) {
         return new AgentConfig(
                 otherRole,
                 name,

@@ -48,13 +48,14 @@ final class ClusterFlags {
      *
      * @param warnings receives the warnings to log at startup
      */
-    static AgentConfig.Cluster read(Settings settings, String name, Role role, Path dataDir, List<String> warnings)
+    static AgentConfig.Cluster read(
+            Settings settings, String name, ConfiguredRole role, Path dataDir, List<String> warnings)
             throws ConfigException {
         ClusterFlags flags = new ClusterFlags(settings, name);
-        if (role == Role.AUTO) {
+        if (role == ConfiguredRole.AUTO) {
             return flags.joining();
         }
-        boolean voter = role == Role.VOTER;
+        boolean voter = role == ConfiguredRole.VOTER;
         boolean firstStart = isFirstStart(dataDir);
         if (voter && !firstStart) {
             List<String> ignored = FIRST_START_ONLY.stream()

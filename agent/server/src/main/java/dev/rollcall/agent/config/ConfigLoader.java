@@ -50,11 +50,11 @@ public final class ConfigLoader {
 
     private AgentConfig load() throws ConfigException {
         List<String> join = Values.read(settings.get(Flag.JOIN), List.of(), ConfigLoader::endpoints);
-        Role role = role(!join.isEmpty());
+        ConfiguredRole role = role(!join.isEmpty());
         String hostName = HostName.of(environment);
         // etcd's default is the same for all members, but --role auto finds a member again by its name.
-        String name =
-                Values.read(settings.get(Flag.NAME), role == Role.AUTO ? hostName : "default", ConfigLoader::name);
+        String name = Values.read(
+                settings.get(Flag.NAME), role == ConfiguredRole.AUTO ? hostName : "default", ConfigLoader::name);
         Path dataDir = Path.of(Values.read(settings.get(Flag.DATA_DIR), name + ".rollcall", ConfigLoader::path));
         Settings.Setting listenClient = settings.get(Flag.LISTEN_CLIENT_URLS);
         List<UnixSocketUrl> sockets = Values.read(listenClient, List.of(), Values::unixSockets);
@@ -129,24 +129,24 @@ public final class ConfigLoader {
                 settings.get(flag), true, text -> Values.word(text, "on", "off").equals("on"));
     }
 
-    private Role role(boolean hasJoin) throws ConfigException {
-        Role defaultValue = hasJoin ? Role.CLIENT : Role.VOTER;
-        Role role = Values.read(
+    private ConfiguredRole role(boolean hasJoin) throws ConfigException {
+        ConfiguredRole defaultValue = hasJoin ? ConfiguredRole.CLIENT : ConfiguredRole.VOTER;
+        ConfiguredRole role = Values.read(
                 settings.get(Flag.ROLE),
                 defaultValue,
-                text -> Role.valueOf(
+                text -> ConfiguredRole.valueOf(
                         Values.word(text, "voter", "client", "auto").toUpperCase(Locale.ROOT)));
-        if (role != Role.VOTER && !hasJoin) {
+        if (role != ConfiguredRole.VOTER && !hasJoin) {
             throw new ConfigException("a client agent needs the address of a member: add --join host:port");
         }
-        if (role == Role.AUTO && !settings.has(Flag.DATA_DIR)) {
+        if (role == ConfiguredRole.AUTO && !settings.has(Flag.DATA_DIR)) {
             throw new ConfigException("--role auto needs a persistent directory for its store: add --data-dir");
         }
-        if (role == Role.VOTER && hasJoin) {
+        if (role == ConfiguredRole.VOTER && hasJoin) {
             throw new ConfigException(
                     "--role voter and --join contradict each other: --join makes a client, --initial-cluster a voter");
         }
-        if (role == Role.CLIENT) {
+        if (role == ConfiguredRole.CLIENT) {
             for (Map.Entry<Flag, Settings.Setting> given : settings.given().entrySet()) {
                 refuseOnClient(given.getKey(), given.getValue());
             }

@@ -36,7 +36,7 @@ public record OpenFileLimit(long files, long reserved) {
      *
      * @param checks number of health checks that the agent runs
      */
-    public static OpenFileLimit ofThisProcess(Role role, int checks) {
+    public static OpenFileLimit ofThisProcess(ConfiguredRole role, int checks) {
         long files = Long.MAX_VALUE;
         try {
             files = parse(Files.readString(LIMITS));
@@ -46,8 +46,9 @@ public record OpenFileLimit(long files, long reserved) {
         return of(files, role, checks);
     }
 
-    static OpenFileLimit of(long files, Role role, int checks) {
-        return new OpenFileLimit(files, PROCESS + OUTGOING + (role == Role.CLIENT ? 0 : VOTER) + CHECK * checks);
+    static OpenFileLimit of(long files, ConfiguredRole role, int checks) {
+        return new OpenFileLimit(
+                files, PROCESS + OUTGOING + (role == ConfiguredRole.CLIENT ? 0 : VOTER) + CHECK * checks);
     }
 
     /** Returns the same limit with more descriptors reserved. */

@@ -90,7 +90,7 @@ final class TlsFlags {
      * Reads the TLS flags.
      *
      * @param name of the member
-     * @param role of the agent; the peer URLs of {@link Role#AUTO} are not known yet
+     * @param role of the agent; the peer URLs of {@link ConfiguredRole#AUTO} are not known yet
      * @param firstStart whether the cluster flags apply
      * @param join members that a client agent connects to; empty on a voter
      * @param warnings receives the warnings to log at startup
@@ -98,7 +98,7 @@ final class TlsFlags {
     static AgentConfig.Tls read(
             Settings settings,
             String name,
-            Role role,
+            ConfiguredRole role,
             boolean firstStart,
             AgentConfig.Listen listen,
             AgentConfig.Cluster cluster,
@@ -126,7 +126,9 @@ final class TlsFlags {
                 clients,
                 flags.isOn(Flag.CLIENT_CERT_AUTH) || settings.has(Flag.CERTS_DIR),
                 flags.members(clients != null, join),
-                role == Role.CLIENT ? null : flags.peers(name, firstStart && role == Role.VOTER, cluster),
+                role == ConfiguredRole.CLIENT
+                        ? null
+                        : flags.peers(name, firstStart && role == ConfiguredRole.VOTER, cluster),
                 !flags.isOn(Flag.PEER_SKIP_CLIENT_SAN_VERIFICATION));
         if (tls.all().isEmpty()) {
             flags.requireUnset(Stream.of(Flag.CERTS_DIR), "has no effect: no URL begins with https://");

@@ -34,7 +34,7 @@ class ConfigLoaderTest {
     @Test
     void defaultsToSingleVoterWithEtcdDefaults() throws ConfigException {
         AgentConfig config = load("", HOST);
-        assertEquals(Role.VOTER, config.role());
+        assertEquals(ConfiguredRole.VOTER, config.role());
         assertEquals("default", config.name());
         assertEquals("box-7", config.agentId());
         assertEquals(Path.of("default.rollcall"), config.dataDir());
@@ -94,7 +94,7 @@ class ConfigLoaderTest {
     @Test
     void readsEtcdVariablesOnlyForEtcdFlags() throws ConfigException {
         assertEquals(
-                Role.VOTER,
+                ConfiguredRole.VOTER,
                 load("", Map.of("ETCD_JOIN", "a:1", "ETCD_APP_NAME", "x")).role());
     }
 
@@ -291,7 +291,7 @@ class ConfigLoaderTest {
     void clientIgnoresStoreVariables() throws ConfigException {
         AgentConfig config = load(
                 "--join n1:2379,http://n2:2379,n1:2379", Map.of("ETCD_QUOTA_BACKEND_BYTES", "1", "HOSTNAME", "pod-3"));
-        assertEquals(Role.CLIENT, config.role());
+        assertEquals(ConfiguredRole.CLIENT, config.role());
         assertEquals(List.of("n1:2379", "n2:2379"), config.join());
         assertEquals("pod-3", config.agentId());
         assertEquals(List.of("ETCD_QUOTA_BACKEND_BYTES is ignored: a client agent has no store"), config.warnings());

@@ -23,15 +23,15 @@ class OpenFileLimitTest {
 
     @Test
     void reservesDescriptorsByRole() {
-        OpenFileLimit voter = OpenFileLimit.of(20_000, Role.VOTER, 10);
+        OpenFileLimit voter = OpenFileLimit.of(20_000, ConfiguredRole.VOTER, 10);
         assertEquals(20_000 - voter.reserved(), voter.clientConnections());
-        assertTrue(OpenFileLimit.of(20_000, Role.CLIENT, 10).reserved() < voter.reserved());
+        assertTrue(OpenFileLimit.of(20_000, ConfiguredRole.CLIENT, 10).reserved() < voter.reserved());
         assertNull(voter.warning());
     }
 
     @Test
     void warnsAboutLowLimit() {
-        OpenFileLimit low = OpenFileLimit.of(256, Role.VOTER, 1);
+        OpenFileLimit low = OpenFileLimit.of(256, ConfiguredRole.VOTER, 1);
         assertEquals(32, low.clientConnections());
         assertNotNull(low.warning());
     }

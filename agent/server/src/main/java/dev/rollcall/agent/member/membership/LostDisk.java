@@ -1,8 +1,8 @@
 package dev.rollcall.agent.member.membership;
 
 import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.config.ConfiguredRole;
 import dev.rollcall.agent.config.HttpUrl;
-import dev.rollcall.agent.config.Role;
 import dev.rollcall.agent.peer.ClusterInfo;
 import dev.rollcall.agent.peer.ClusterInfoRequest;
 import dev.rollcall.agent.peer.PeerTls;
@@ -25,13 +25,13 @@ public final class LostDisk {
 
     /** Whether the cluster may replace this member: {@code --voters} is set, and {@code --initial-cluster} names others. */
     public static boolean isReplaceable(AgentConfig config) {
-        return config.role() == Role.VOTER
+        return config.role() == ConfiguredRole.VOTER
                 && config.cluster().voters().count() > 0
                 && config.cluster().initialCluster().size() > 1;
     }
 
     /**
-     * Returns the configuration to start with: the given one, or one with {@link Role#AUTO} if another member says that this
+     * Returns the configuration to start with: the given one, or one with {@link ConfiguredRole#AUTO} if another member says that this
      * one has run before with another directory, or was removed. Blocks for some seconds if no member responds.
      */
     public static AgentConfig check(AgentConfig config) {

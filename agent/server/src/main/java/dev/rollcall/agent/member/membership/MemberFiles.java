@@ -2,9 +2,9 @@ package dev.rollcall.agent.member.membership;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.config.ConfiguredRole;
 import dev.rollcall.agent.config.HeapShares;
 import dev.rollcall.agent.config.HttpUrl;
-import dev.rollcall.agent.config.Role;
 import dev.rollcall.agent.member.api.MemberRemovedException;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.peer.ClusterInfo;
@@ -117,7 +117,8 @@ public record MemberFiles(
     /** Creates the log on the first start, for a new cluster or for a new member of an existing one. */
     private static SqliteLog createLog(
             AgentConfig config, DataDirectory directory, ClusterJoin.@Nullable Result joined) {
-        if (config.role() == Role.AUTO && config.cluster().initialCluster().isEmpty()) {
+        if (config.role() == ConfiguredRole.AUTO
+                && config.cluster().initialCluster().isEmpty()) {
             throw new MemberRemovedException(directory.path() + " has no member: its first start was interrupted");
         }
         if (config.cluster().existing()) {

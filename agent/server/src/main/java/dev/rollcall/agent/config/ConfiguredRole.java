@@ -1,7 +1,7 @@
 package dev.rollcall.agent.config;
 
-/** Role of an agent in the cluster. */
-public enum Role {
+/** Role that the configuration gives an agent. */
+public enum ConfiguredRole {
     /** Stores the data and counts towards the quorum. */
     VOTER,
     /** Forwards requests like a client, and becomes a voter when the cluster needs one. */
