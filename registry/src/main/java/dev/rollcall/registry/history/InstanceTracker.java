@@ -1,5 +1,6 @@
 package dev.rollcall.registry.history;
 
+import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;
@@ -32,8 +33,7 @@ final class InstanceTracker {
             String id,
             String address,
             Status status,
-            String agent,
-            long epoch,
+            AgentIdentity agent,
             int definition,
             String reason,
             long lease) {
@@ -45,21 +45,20 @@ final class InstanceTracker {
                     instance.id(),
                     instance.hostPort(),
                     instance.status(),
-                    instance.agent().id(),
-                    instance.agent().epoch(),
+                    instance.agent(),
                     Objects.hash(instance.zone(), instance.weight(), instance.tags(), instance.meta()),
                     instance.details().reason(),
                     pair.lease());
         }
 
         InstanceChange change(EventType type, String why) {
-            return new InstanceChange(revision, service, id, address, type, status, agent, why);
+            return new InstanceChange(revision, service, id, address, type, status, agent.id(), why);
         }
 
         InstanceChange removal(long atRevision) {
             EventType type = EventType.removalAfter(status);
             String why = type == EventType.EXPIRED ? "the agent did not renew the lease" : "";
-            return new InstanceChange(atRevision, service, id, address, type, status, agent, why);
+            return new InstanceChange(atRevision, service, id, address, type, status, agent.id(), why);
         }
     }
 
@@ -108,13 +107,15 @@ final class InstanceTracker {
         if (before.status() != now.status()) {
             return now.change(EventType.of(now.status()), now.reason());
         }
-        if (!before.agent().equals(now.agent())) {
-            return now.change(EventType.CHANGED, "registered by another agent, before by " + before.agent());
+        if (!before.agent().id().equals(now.agent().id())) {
+            return now.change(
+                    EventType.CHANGED,
+                    "registered by another agent, before by " + before.agent().id());
         }
         if (!before.address().equals(now.address())) {
             return now.change(EventType.CHANGED, "new address, before " + before.address());
         }
-        if (before.epoch() != now.epoch()) {
+        if (before.agent().epoch() != now.agent().epoch()) {
             return now.change(EventType.CHANGED, "the agent was restarted");
         }
         if (before.definition() != now.definition()) {
@@ -150,7 +151,8 @@ final class InstanceTracker {
                 changes.add(now.change(EventType.REGISTERED, now.reason()));
             } else if (last == null || last.status() != now.status()) {
                 changes.add(now.change(EventType.of(now.status()), now.reason()));
-            } else if (!last.address().equals(now.address()) || !last.agent().equals(now.agent())) {
+            } else if (!last.address().equals(now.address())
+                    || !last.agent().equals(now.agent().id())) {
                 changes.add(now.change(EventType.CHANGED, "new address or agent"));
             }
         }
