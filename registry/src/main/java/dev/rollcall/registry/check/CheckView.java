@@ -10,8 +10,6 @@ import org.jspecify.annotations.Nullable;
  * State of a check for status displays. Contains no secrets of its definition.
  *
  * @param id unique among the checks of the instance
- * @param name for people; may be empty
- * @param notes free text for people; may be empty
  * @param target see {@link CheckAction#target}
  * @param since time of the last status change
  * @param output output of the last conclusive probe or report
@@ -19,13 +17,18 @@ import org.jspecify.annotations.Nullable;
  */
 public record CheckView(
         String id,
-        String name,
-        String notes,
+        Description description,
         CheckAction.Type type,
         String target,
-        Duration interval,
-        Duration timeout,
+        Timing timing,
         Status status,
         Instant since,
         String output,
-        @Nullable String problem) {}
+        @Nullable String problem) {
+
+    /** Display name and free text of a check. Both may be empty. */
+    public record Description(String name, String notes) {}
+
+    /** Time between two probes, and the timeout of a probe. */
+    public record Timing(Duration interval, Duration timeout) {}
+}

@@ -150,12 +150,10 @@ final class HealthCheck {
     CheckView view() {
         return new CheckView(
                 definition.id(),
-                definition.name(),
-                definition.notes(),
+                new CheckView.Description(definition.name(), definition.notes()),
                 definition.type(),
                 definition.target(),
-                definition.interval(),
-                definition.timeout(),
+                new CheckView.Timing(definition.interval(), definition.timeout()),
                 state.status(),
                 since,
                 output,

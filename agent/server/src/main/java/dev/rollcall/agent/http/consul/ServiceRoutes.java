@@ -40,7 +40,7 @@ final class ServiceRoutes {
                 checks.add(service.checks().stream()
                         .filter(view -> view.id().equals(check.id()))
                         .findFirst()
-                        .map(view -> check.withOutput(view.notes(), view.output()))
+                        .map(view -> check.withOutput(view.description().notes(), view.output()))
                         .orElse(check));
             }
             return new Local(entry, checks);
