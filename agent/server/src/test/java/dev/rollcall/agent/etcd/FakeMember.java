@@ -268,10 +268,10 @@ public final class FakeMember
 
     private void flush() {
         var batch = state.seal();
-        for (KvRow row : batch.rows()) {
+        for (KvRow row : batch.rows().written()) {
             file.put(row.rowId(), row.value());
         }
-        for (long row : batch.deletedRows()) {
+        for (long row : batch.rows().deleted()) {
             file.remove(row);
         }
         state.flushed(batch.meta().applied());
