@@ -178,7 +178,7 @@ final class LogFile implements AutoCloseable {
     /** Replaces the log with a snapshot, whose file becomes the state file. */
     private void restart(SnapshotMeta snapshot, String stateFile) throws SQLException {
         statements.deleteAll().executeUpdate();
-        prefix.dropMarksFrom(0);
+        prefix.rowsChangedFrom(0);
         hard = hard.startingAfter(snapshot.index(), snapshot.term(), 0).with(stateFile);
         setLast(hard, null);
         putHard(hard);
@@ -237,7 +237,7 @@ final class LogFile implements AutoCloseable {
             }
             hard = durable;
             setLast(hard, reader.last());
-            prefix.dropMarksFrom(lastIndex + 1);
+            prefix.rowsChangedFrom(lastIndex + 1);
             file.commit();
         } catch (SQLException e) {
             throw file.failed("rolling back", e);
@@ -414,7 +414,7 @@ final class LogFile implements AutoCloseable {
         }
         statements.deleteFrom().setLong(1, kept.isEmpty() ? first : kept.get(0).index());
         statements.deleteFrom().executeUpdate();
-        prefix.dropMarksFrom(first);
+        prefix.rowsChangedFrom(first);
         setLast(hard, reader.last());
         if (!kept.isEmpty()) {
             insertRow(kept);

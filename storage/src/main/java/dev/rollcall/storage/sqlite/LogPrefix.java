@@ -32,6 +32,9 @@ final class LogPrefix {
     private final ArrayDeque<Long> marks = new ArrayDeque<>();
 
     private long sinceMark;
+    /** Last index of the first row that {@link #truncate} has kept; 0 if unknown. Saves a query in each commit. */
+    private long firstRowEnd;
+
     private PreparedStatement delete;
 
     /** @param tailBytes about how many bytes of entries follow {@link #tailStart} */
@@ -51,11 +54,18 @@ final class LogPrefix {
     /** Deletes rows that end at or before {@code through}. Returns null if there are none. */
     @Nullable
     Start truncate(long through) throws SQLException {
+        if (through < firstRowEnd) {
+            return null;
+        }
         long first = 0;
         Start start = null;
         long bytes = 0;
         try (ResultSet row = select.executeQuery()) {
-            while (bytes < BYTES_MAX && row.next() && row.getLong(2) <= through) {
+            while (bytes < BYTES_MAX && row.next()) {
+                if (row.getLong(2) > through) {
+                    firstRowEnd = row.getLong(2);
+                    break;
+                }
                 first = row.getLong(1);
                 start = new Start(row.getLong(2), row.getLong(3), row.getLong(4));
                 bytes += row.getLong(5);
@@ -80,8 +90,9 @@ final class LogPrefix {
         }
     }
 
-    /** Drops marks at or above an index from which the log was truncated. */
-    void dropMarksFrom(long index) {
+    /** Called when the rows from this index on were deleted, or a transaction was rolled back. */
+    void rowsChangedFrom(long index) {
+        firstRowEnd = 0;
         while (!marks.isEmpty() && marks.getLast() >= index) {
             marks.removeLast();
         }
