@@ -72,8 +72,10 @@ public final class Agent {
     private static final long PROGRESS_MS = 1_000;
 
     private final AgentConfig config;
+    /** Number of event loops. One processor is left for the other threads. */
     private final int loops =
-            Math.max(1, Math.min(MAX_EVENT_LOOPS, Runtime.getRuntime().availableProcessors()));
+            Math.max(1, Math.min(MAX_EVENT_LOOPS, Runtime.getRuntime().availableProcessors() - 1));
+
     private final Vertx vertx;
     private final Metrics metrics = new Metrics();
     private final StartupProgress recovery = new StartupProgress();
