@@ -130,7 +130,7 @@ public final class Member {
         long self = files.identity().memberId();
         long timeoutMs = config.limits().requestTimeout().toMillis();
         ReplicatedState state = files.state();
-        this.consensus = new Consensus(fatal, events);
+        this.consensus = new Consensus(fatal, events, (task, delayMs) -> vertx.setTimer(delayMs, id -> task.run()));
         this.heartbeats = new LateHeartbeats(config.cluster().timing().heartbeatMs());
         this.leases = new LeaderLeases(state.lessor(), this::expire);
         this.address = new MemberAddress(config, state.members(), self, files.addresses());
@@ -154,7 +154,7 @@ public final class Member {
                 config.limits().quotaBackendBytes(),
                 this::withoutSupportFor,
                 this::plannedChange);
-        this.progress = new AppliedProgress(vertx, ProgressFile.open(files.directory()), info);
+        this.progress = new AppliedProgress(ProgressFile.open(files.directory()), info);
         this.peers = new Peers(
                 vertx,
                 new PeerIdentity(

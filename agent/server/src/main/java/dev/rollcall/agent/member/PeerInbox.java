@@ -68,7 +68,7 @@ final class PeerInbox implements PeerEvents {
             switch (type) {
                 case FORWARD -> {
                     Forward forward = Forward.decode(payload);
-                    consensus.post(() -> proposals.get().forwarded(from, forward));
+                    consensus.postProposal(() -> proposals.get().forwarded(from, forward), payload.length());
                 }
                 case FORWARD_REFUSED -> {
                     ForwardRefusal refusal = ForwardRefusal.decode(payload);

@@ -17,7 +17,7 @@ class PeerInboxTest {
     private static final MemberEvents NO_EVENTS = new NoMemberEvents();
 
     private final PeerInbox inbox = new PeerInbox(
-            new Consensus((where, cause) -> {}, NO_EVENTS),
+            new Consensus((where, cause) -> {}, NO_EVENTS, (task, delayMs) -> {}),
             () -> fail(ACCEPTED),
             () -> fail(ACCEPTED),
             () -> fail(ACCEPTED),

@@ -5,9 +5,11 @@ import dev.rollcall.agent.member.api.RevisionNotifier;
 import dev.rollcall.raft.driver.RecoveredLog;
 import dev.rollcall.storage.apply.ReplicatedState;
 import dev.rollcall.storage.sqlite.ProgressFile;
-import io.vertx.core.Context;
-import io.vertx.core.Vertx;
 import java.util.OptionalLong;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -25,8 +27,8 @@ public final class AppliedProgress {
 
     private record Applied(long index, long term) {}
 
-    private final Vertx vertx;
-    private final Context context;
+    private final ScheduledExecutorService writer =
+            new ScheduledThreadPoolExecutor(1, AppliedProgress::newThread, new ThreadPoolExecutor.DiscardPolicy());
     private final ProgressFile file;
     private final MemberInfo info;
     private final AtomicBoolean writing = new AtomicBoolean();
@@ -34,15 +36,18 @@ public final class AppliedProgress {
     private volatile long upToDateAtMs;
     private long committed;
     private long committedAtMs;
-    private long timer = -1;
 
-    public AppliedProgress(Vertx vertx, ProgressFile file, MemberInfo info) {
-        this.vertx = vertx;
-        this.context = vertx.getOrCreateContext();
+    public AppliedProgress(ProgressFile file, MemberInfo info) {
         this.file = file;
         this.info = info;
         this.applied = new Applied(file.previous().index(), file.previous().term());
         this.upToDateAtMs = file.previous().currentAtMs();
+    }
+
+    private static Thread newThread(Runnable task) {
+        Thread thread = new Thread(task, "rollcall-progress");
+        thread.setDaemon(true);
+        return thread;
     }
 
     /** The recovered log, with the commit index raised to what an earlier process had applied. */
@@ -55,7 +60,8 @@ public final class AppliedProgress {
             applied = new Applied(state.applied(), state.appliedTerm());
             write();
         });
-        timer = vertx.setPeriodic(CHECK_INTERVAL_MS, id -> check());
+        var unused =
+                writer.scheduleWithFixedDelay(this::check, CHECK_INTERVAL_MS, CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
     }
 
     /** Milliseconds since the member was last up to date, empty if it never was. Any thread. */
@@ -88,26 +94,25 @@ public final class AppliedProgress {
     /** Schedules a write. Any thread, does not block. */
     private void write() {
         if (writing.compareAndSet(false, true)) {
-            context.runOnContext(v -> writeNewest());
+            writer.execute(this::writeNewest);
         }
     }
 
     private void writeNewest() {
         Applied newest = applied;
-        vertx.executeBlocking(() -> {
-                    file.write(new ProgressFile.Progress(newest.index(), newest.term(), upToDateAtMs));
-                    return newest;
-                })
-                .onComplete(done -> vertx.setTimer(WRITE_INTERVAL_MS, id -> {
-                    writing.set(false);
-                    if (!applied.equals(newest)) {
-                        write();
-                    }
-                }));
+        file.write(new ProgressFile.Progress(newest.index(), newest.term(), upToDateAtMs));
+        var unused = writer.schedule(() -> writeIfChanged(newest), WRITE_INTERVAL_MS, TimeUnit.MILLISECONDS);
+    }
+
+    private void writeIfChanged(Applied written) {
+        writing.set(false);
+        if (!applied.equals(written)) {
+            write();
+        }
     }
 
     public void stop() {
-        vertx.cancelTimer(timer);
+        writer.shutdown();
         file.close();
     }
 }

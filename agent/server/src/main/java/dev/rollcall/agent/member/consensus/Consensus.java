@@ -21,6 +21,7 @@ import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +54,7 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
     /** Number of tasks that an event loop has posted since its last inline run; 0 if none is scheduled. */
     private final ThreadLocal<int[]> postedTasks = ThreadLocal.withInitial(() -> new int[1]);
 
+    private final ProposalBatcher batcher;
     private final Fatal fatal;
     private final MemberEvents events;
     private final List<RaftComponent> components = new ArrayList<>();
@@ -69,10 +71,12 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
 
     private volatile @Nullable RaftStatus status;
 
-    public Consensus(Fatal fatal, MemberEvents events) {
+    /** @param timer runs a task on any thread after a number of milliseconds */
+    public Consensus(Fatal fatal, MemberEvents events, ObjLongConsumer<Runnable> timer) {
         this.fatal = fatal;
         this.events = events;
         this.executor = new SerialExecutor("raft", TICK_NANOS, this, fatal);
+        this.batcher = new ProposalBatcher(() -> timer.accept(() -> post(() -> {}), ProposalBatcher.DELAY_MAX_MS));
     }
 
     /** Connects the components. Must be called before {@link #start}. */
@@ -105,6 +109,11 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
     public void post(Runnable task) {
         executor.add(task);
         wake();
+    }
+
+    @Override
+    public void postProposal(Runnable task, int sizeBytes) {
+        post(() -> batcher.add(task, sizeBytes));
     }
 
     /** Wakes the raft thread. An event loop first reads all pending input, then runs a small number of tasks itself. */
@@ -224,6 +233,7 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
 
     @Override
     public void afterBatch() {
+        runProposals();
         components.forEach(RaftComponent::beforeFlush);
         RaftDriver raft = driver();
         raft.flush();
@@ -238,6 +248,15 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
             required(applier).leadership(now);
             components.forEach(component -> component.leadership(now));
             executor.post(() -> {}); // flushes what the components have just proposed
+        }
+    }
+
+    private void runProposals() {
+        if (status().followers().isEmpty()) {
+            batcher.run(); // a follower only forwards them, and the log of a single member groups them itself
+        } else {
+            RaftStatus now = driver().status();
+            batcher.runIfDue(now.lastIndex() - now.commit(), System.nanoTime());
         }
     }
 

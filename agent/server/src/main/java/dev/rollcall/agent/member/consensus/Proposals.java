@@ -103,7 +103,7 @@ public final class Proposals implements Proposer, RaftComponent {
                 CompletionBatch.currentLoop());
         pending.put(proposal.requestId, proposal);
         pendingBytes.addAndGet(body.length);
-        raft.post(() -> route(proposal));
+        raft.postProposal(() -> route(proposal), body.length);
         return proposal.promise.future();
     }
 

@@ -9,6 +9,11 @@ public interface RaftPort {
     /** Runs the task on the raft thread. Any thread. */
     void post(Runnable task);
 
+    /** Runs a task that proposes a command on the raft thread. It may wait for other proposals. Any thread. */
+    default void postProposal(Runnable task, int sizeBytes) {
+        post(task);
+    }
+
     /** Term, leader and role after the last input. Raft thread only. */
     SoftState softState();
 

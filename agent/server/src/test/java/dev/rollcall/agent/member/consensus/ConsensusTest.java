@@ -21,7 +21,8 @@ class ConsensusTest {
                 (where, cause) -> {
                     throw new AssertionError(where, cause);
                 },
-                NO_EVENTS);
+                NO_EVENTS,
+                (task, delayMs) -> {});
         Message message = new Message.HeartbeatResponse(2, 1, 3, 0);
         for (int i = 0; i < Consensus.MAX_INBOX; i++) {
             assertTrue(consensus.receive(message));
@@ -37,7 +38,7 @@ class ConsensusTest {
     void handlesDurableEntriesOnRaftThread() throws InterruptedException {
         BlockingQueue<String> failedOn = new LinkedBlockingQueue<>();
         Consensus consensus = new Consensus(
-                (where, cause) -> failedOn.add(Thread.currentThread().getName()), NO_EVENTS);
+                (where, cause) -> failedOn.add(Thread.currentThread().getName()), NO_EVENTS, (task, delayMs) -> {});
         consensus.start();
         consensus.persisted(1);
         consensus.committed(0, 1);
