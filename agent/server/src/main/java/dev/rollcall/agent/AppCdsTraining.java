@@ -58,7 +58,7 @@ public final class AppCdsTraining {
     /**
      * Runs the training.
      *
-     * @param args the role, {@code voterFlags} or {@code client}, and a data directory, which the caller deletes
+     * @param args {@code voter}, {@code client} or {@code tls} (a voter with TLS), and a data directory, which the caller deletes
      */
     public static void main(String[] args) throws IOException, InterruptedException {
         if (args[0].equals(STORE)) {
@@ -66,17 +66,21 @@ public final class AppCdsTraining {
             Main.main(Arrays.copyOfRange(args, 1, args.length));
             return;
         }
-        List<Integer> ports = freePorts(4);
-        List<String> voterFlags = voterFlags(Path.of(args[1]), ports.get(0), ports.get(1), ports.get(3));
-        // Exit instead of returning, so that the classes of the agent's shutdown hook are recorded too.
-        System.exit(
-                (args[0].equals("client")
-                                ? client(voterFlags, ports.get(0), ports.get(2))
-                                : runUntilReady(voterFlags, ports.get(0))
-                                        && canEncrypt(ports.get(3))
-                                        && canEncrypt(ports.get(1)))
-                        ? 0
-                        : 1);
+        List<Integer> ports = freePorts(3);
+        Path directory = Path.of(args[1]);
+        int clientPort = ports.get(0);
+        int peerPort = ports.get(1);
+        int otherPort = ports.get(2);
+        List<String> voterFlags = voterFlags(directory, url(clientPort), url(peerPort));
+        boolean trained = switch (args[0]) {
+            case "client" -> client(voterFlags, clientPort, otherPort);
+            case "tls" ->
+                runUntilReady(tlsFlags(directory, clientPort, peerPort, otherPort), clientPort)
+                        && canEncrypt(otherPort)
+                        && canEncrypt(peerPort);
+            default -> runUntilReady(voterFlags, clientPort);
+        };
+        System.exit(trained ? 0 : 1);
     }
 
     /** Ends this process with its parent: standard input is a pipe from the parent, which closes when the parent exits. */
@@ -95,28 +99,33 @@ public final class AppCdsTraining {
         watch.start();
     }
 
-    private static List<String> voterFlags(Path directory, int clientPort, int peerPort, int tlsPort)
-            throws IOException {
+    private static List<String> voterFlags(Path directory, String clientUrls, String peerUrl) {
+        return List.of(
+                "--name=training",
+                "--data-dir=" + directory.resolve("data"),
+                "--listen-client-urls=" + clientUrls,
+                "--advertise-client-urls=" + clientUrls,
+                "--listen-peer-urls=" + peerUrl,
+                "--initial-advertise-peer-urls=" + peerUrl,
+                "--initial-cluster=training=" + peerUrl);
+    }
+
+    private static List<String> tlsFlags(Path directory, int clientPort, int peerPort, int tlsPort) throws IOException {
         CertificateAuthority.Issued issued = CertificateAuthority.create(
                         "training", CertificateAuthority.Validity.of(Duration.ofDays(1)))
                 .pem();
         Path certificate = Files.writeString(directory.resolve("training.crt"), issued.certificate());
         Path key = Files.writeString(directory.resolve("training.key"), issued.key());
-        String peerUrl = "https://127.0.0.1:" + peerPort;
-        return List.of(
-                "--name=training",
-                "--data-dir=" + directory.resolve("data"),
-                "--listen-client-urls=" + url(clientPort) + ",https://127.0.0.1:" + tlsPort,
-                "--advertise-client-urls=" + url(clientPort),
-                "--listen-peer-urls=" + peerUrl,
-                "--initial-advertise-peer-urls=" + peerUrl,
-                "--initial-cluster=training=" + peerUrl,
+        List<String> flags = new ArrayList<>(voterFlags(
+                directory, url(clientPort) + ",https://127.0.0.1:" + tlsPort, "https://127.0.0.1:" + peerPort));
+        flags.addAll(List.of(
                 "--cert-file=" + certificate,
                 "--key-file=" + key,
                 "--trusted-ca-file=" + certificate,
                 "--peer-cert-file=" + certificate,
                 "--peer-key-file=" + key,
-                "--peer-trusted-ca-file=" + certificate);
+                "--peer-trusted-ca-file=" + certificate));
+        return flags;
     }
 
     private static boolean client(List<String> voterFlags, int voterPort, int port)

@@ -4,8 +4,6 @@ import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.VMOption;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
-import javax.management.JMException;
-import javax.management.ObjectName;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -81,7 +79,6 @@ final class HeapSize {
         System.gc();
         System.gc(); // also frees what the first one made unreachable
         leaveSpace();
-        trimNativeHeap();
         log.debug(
                 "reduced the heap from {} to {} bytes",
                 before,
@@ -93,15 +90,5 @@ final class HeapSize {
         vm.setVMOption(FREE_MIN, String.valueOf(percentMin));
         vm.setVMOption(FREE_MAX, String.valueOf(percentMax));
         freePercentMin = percentMin;
-    }
-
-    /** Makes the C library return freed blocks. JDKs before 17.0.9 do not have this command. */
-    static void trimNativeHeap() {
-        try {
-            ObjectName commands = new ObjectName("com.sun.management:type=DiagnosticCommand");
-            ManagementFactory.getPlatformMBeanServer().invoke(commands, "systemTrimNativeHeap", null, null);
-        } catch (JMException e) {
-            log.debug("cannot trim the native heap: {}", e.getMessage());
-        }
     }
 }

@@ -18,19 +18,16 @@ final class IdleCheck {
 
     private final LongSupplier collections;
     private final Runnable shrink;
-    private final Runnable trim;
     private long collectionsBefore;
     private int quietPeriods;
 
     /**
      * @param collections number of collections since the start of the process
      * @param shrink called after the first quiet minute
-     * @param trim called after each further one, because the JIT compiler still works for a while after a load
      */
-    IdleCheck(LongSupplier collections, Runnable shrink, Runnable trim) {
+    IdleCheck(LongSupplier collections, Runnable shrink) {
         this.collections = collections;
         this.shrink = shrink;
-        this.trim = trim;
     }
 
     static void start(Vertx vertx) {
@@ -39,7 +36,7 @@ final class IdleCheck {
             return;
         }
         heap.leaveSpace();
-        IdleCheck idle = new IdleCheck(IdleCheck::collections, heap::shrink, HeapSize::trimNativeHeap);
+        IdleCheck idle = new IdleCheck(IdleCheck::collections, heap::shrink);
         vertx.setPeriodic(
                 PERIOD_MS,
                 id -> vertx.executeBlocking(() -> {
@@ -58,8 +55,6 @@ final class IdleCheck {
         } else if (++quietPeriods == QUIET_PERIODS) {
             shrink.run();
             collectionsBefore = collections.getAsLong();
-        } else if (quietPeriods % QUIET_PERIODS == 0) {
-            trim.run();
         }
     }
 

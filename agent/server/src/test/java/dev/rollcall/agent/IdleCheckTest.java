@@ -8,14 +8,10 @@ import org.junit.jupiter.api.Test;
 class IdleCheckTest {
     private long collections = 100;
     private int shrunk;
-    private int trimmed;
-    private final IdleCheck idle = new IdleCheck(
-            () -> collections,
-            () -> {
-                shrunk++;
-                collections += 2;
-            },
-            () -> trimmed++);
+    private final IdleCheck idle = new IdleCheck(() -> collections, () -> {
+        shrunk++;
+        collections += 2;
+    });
 
     private void pass(int periods, int collectionsInEach) {
         for (int i = 0; i < periods; i++) {
@@ -31,10 +27,8 @@ class IdleCheckTest {
         assertEquals(0, shrunk);
         pass(1, 0);
         assertEquals(1, shrunk);
-        assertEquals(0, trimmed);
         pass(5 * IdleCheck.QUIET_PERIODS, 0);
         assertEquals(1, shrunk);
-        assertEquals(5, trimmed);
         pass(1, 5);
         pass(IdleCheck.QUIET_PERIODS, 0);
         assertEquals(2, shrunk);

@@ -38,7 +38,8 @@ class LauncherIT {
         assertEquals(1, archives().size());
         assertTrue(
                 Files.readAllLines(loaded).stream()
-                        .anyMatch(line -> line.contains("dev.rollcall.agent.Agent ") && line.contains("(top)")),
+                        .anyMatch(line ->
+                                line.contains("dev.rollcall.agent.Agent ") && line.contains("shared objects file")),
                 "the agent's classes are loaded from the archive");
 
         String again = voterUntilReady("");
@@ -48,7 +49,7 @@ class LauncherIT {
     @Test
     void ignoresInvalidArchive() throws Exception {
         assertEquals(0, run(List.of("archive"), ""));
-        assertEquals(2, archives().size());
+        assertEquals(3, archives().size());
         for (Path archive : archives()) {
             Files.delete(archive);
             Files.writeString(archive, "no archive at all");

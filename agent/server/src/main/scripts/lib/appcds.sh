@@ -1,0 +1,62 @@
+# AppCDS archives: the classes that a start needs, already parsed and verified. Part of the launcher, which sets home and java.
+#
+# shellcheck shell=sh disable=SC2154
+
+# archive_kind ROLE FLAG...: the role, or tls if the agent may use TLS. Each class of an archive needs memory, even if it is not used.
+archive_kind() {
+    case "$* $(env | grep '^\(ROLLCALL\|ETCD\)_')" in
+        *https://* | *-cert* | *_CERT* | *-config-file* | *_CONFIG_FILE*) echo tls ;;
+        *) echo "$1" ;;
+    esac
+}
+
+# archive_of KIND: an archive is valid for one JDK and one build. The container image has one for all kinds.
+archive_of() {
+    jdk=$(cksum 2>/dev/null <"${java%/bin/java}/release" | cut -d ' ' -f 1)
+    if [ -e "$home/rollcall-$jdk.jsa" ]; then echo "$home/rollcall-$jdk.jsa"; else echo "$home/rollcall-$1-$jdk.jsa"; fi
+}
+
+create_all_archives() {
+    for kind in voter client tls; do
+        create_archive "$kind" || true
+        [ -s "$(archive_of "$kind")" ] || die "cannot create $(archive_of "$kind"); agents start without it, only slower"
+    done
+}
+
+# create_archive KIND: starts an agent, which exits as soon as it is ready, and archives the classes that it has loaded.
+create_archive() {
+    find "$home" -maxdepth 1 -name 'archive.??????' -mmin +10 -exec rm -rf {} + 2>/dev/null || true # of a killed launcher
+    # If the directory is read-only, agents start without an archive, only slower.
+    scratch=$(mktemp -d "$home/archive.XXXXXX" 2>/dev/null) || return 0
+    trap '{ kill -KILL ${!:-}; wait; } 2>/dev/null || true; remove_scratch; exit 143' HUP INT TERM
+    echo "rollcall: preparing for faster starts ($1), once; this takes up to a minute" >&2 || true
+    train "$1"
+    [ "$1" != tls ] || train client # both roles use this archive
+    # Newer JDKs number the classes of each list.
+    awk '{ sub(/ id: [0-9]+$/, "") } !seen[$0]++' "$scratch"/*.list >"$scratch/classes" &&
+        run_java -Xshare:dump "-XX:SharedClassListFile=$scratch/classes" "-XX:SharedArchiveFile=$scratch/classes.jsa" ||
+        rm -f "$scratch/classes.jsa"
+    touch "$scratch/classes.jsa" # after a failure, an empty file prevents an attempt at each start
+    sync "$scratch/classes.jsa"  # the JVM does not verify an archive, so it must not be incomplete after a power failure
+    rm -f "$home/rollcall-$1"-*.jsa
+    mv "$scratch/classes.jsa" "$(archive_of "$1")"
+    remove_scratch
+    trap - HUP INT TERM
+}
+
+train() {
+    mkdir "$scratch/$1"
+    run_java "-XX:DumpLoadedClassList=$scratch/$1.list" dev.rollcall.agent.AppCdsTraining "$1" "$scratch/$1"
+}
+
+# Runs in the background, because the shell handles no signal during a foreground command.
+run_java() {
+    JAVA_TOOL_OPTIONS='' JDK_JAVA_OPTIONS='' _JAVA_OPTIONS='' "$java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xms16m -Xmx64m \
+        -cp "$home/rollcall.jar" "$@" >"$scratch/log" 2>&1 &
+    wait $!
+}
+
+# The training of a client has a child process, which exits a moment later and may still write files.
+remove_scratch() {
+    rm -rf "$scratch" 2>/dev/null || { sleep 1 && rm -rf "$scratch"; }
+}

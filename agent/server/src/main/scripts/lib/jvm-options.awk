@@ -1,0 +1,90 @@
+# Chooses the JVM options of an agent. They never contradict the user's: with two collectors, or a heap below its initial size, a JVM
+# does not start. Sizes are in MiB.
+#
+#   input      /proc/meminfo, /proc/self/cgroup, and what a JVM with the user's options prints for -XX:+PrintFlagsFinal
+#   variables  role: voter or client; archived: 1 if there is an AppCDS archive; release: the file of that name in the JDK
+#   output     the memory that the process may use, and the options
+
+function min(a, b) { return a < b ? a : b }
+function max(a, b) { return a > b ? a : b }
+function size(mib) { return int(mib * 1024) "k" }
+function limit(file,    bytes) {
+    if ((getline bytes <file) > 0 && bytes ~ /^[0-9]+$/) mib = min(mib, int(bytes / 1048576))
+}
+function can_trim(    line, v) {
+    while ((getline line <release) > 0) if (sub(/^JAVA_VERSION="/, "", line)) split(line, v, /[^0-9]/)
+    return v[1] >= 23 || (v[1] == 21 && v[3] >= 7) || (v[1] == 17 && v[3] >= 15)
+}
+function add(options,    list, i, flag) {
+    for (i = split(options, list, " "); i > 0; i--) {
+        flag = list[i]
+        gsub(/^[-+]|=.*/, "", flag)
+        if (!(flag in user)) printf " -XX:%s", list[i]
+    }
+}
+
+# The memory of the machine, and the limits of control groups (version 1 or 2) and their parents
+/^MemTotal:/ { mib = int($2 / 1024) }
+sub(/^[0-9]+:(memory)?:/, "") {
+    do {
+        limit("/sys/fs/cgroup" $0 "/memory.max")
+        limit("/sys/fs/cgroup/memory" $0 "/memory.limit_in_bytes")
+    } while (sub(/\/[^\/]*$/, ""))
+}
+# Flags that the user has set
+/[{](command line|environment|config file)/ {
+    if (sub(/RAMFraction$/, "RAMPercentage", $2)) $4 = 100 / $4
+    user[$2] = $1 ~ /size_t|uint64_t/ ? $4 / 1048576 : $4
+    names = names $2 " "
+}
+END {
+    if ("MaxRAM" in user) mib = min(mib, user["MaxRAM"])
+    small = mib < 192
+    voter = role == "voter"
+    least = voter ? 112 : 96
+    if (mib < least && names !~ /MaxHeapSize|RAMPercentage/) {
+        print "rollcall: a " role " needs " least " MiB of memory, but its limit is " mib " MiB" | "cat >&2"
+        exit 1
+    }
+    # The heap gets a share of what the fixed part leaves: the JVM itself, compiled code, classes and threads.
+    fixed = voter ? (small ? 76 : 110) : (small ? 48 : 64)
+    if (voter) heap = max(32, min((mib - fixed) * 5 / 8, min(mib / 2, 2048)))
+    else heap = max(16, min((mib - fixed) / 2, max(48, min(mib / 8, 256))))
+    if (mib < 250 && "MinRAMPercentage" in user) heap = mib * user["MinRAMPercentage"] / 100
+    if ("MaxRAMPercentage" in user) heap = mib * user["MaxRAMPercentage"] / 100
+    for (flag in user) if (flag ~ /(Heap|New)Size$/) heap = max(heap, user[flag] * (flag ~ /New/ ? 2 : 1))
+    if ("MaxHeapSize" in user) heap = user["MaxHeapSize"]
+    # SQLite page caches and tables of the collector need a fifth of the heap size. Direct buffers get the rest.
+    direct = max(16, min(mib - fixed - heap * 1.2, min(heap, 2048)))
+
+    printf "%d", mib
+    add("MaxHeapSize=" size(heap) " MaxDirectMemorySize=" size(direct) " +ExitOnOutOfMemoryError -UsePerfData")
+    if (names !~ /(Initial|Min)(Heap|RAM)|NewSize|NewRatio|OldSize/) {
+        initial = size(min(heap, voter ? max(16, min(heap / 8, 32)) : 8))
+        add("InitialHeapSize=" initial " MinHeapSize=" initial)
+    }
+    if (names !~ /Use[A-Za-z0-9]+GC /) {
+        # The agent itself chooses how much of the heap stays free (HeapSize.java).
+        if (heap <= mib) add("+UseSerialGC -ShrinkHeapInSteps")
+        if (voter && names !~ /NewSize|NewRatio/) add("NewSize=5m MaxNewSize=" size(max(8, min(heap / 6, 144))))
+        # A load caches each log entry, event and value for about a second. Survivor spaces with room for them keep this
+        # garbage out of the old generation. A small heap has no room to spare for them.
+        if (voter && heap >= 64) add("SurvivorRatio=3 TargetSurvivorRatio=90 MaxTenuringThreshold=2")
+    }
+    # The second JIT compiler needs some of the 20 MiB that an archive saves.
+    if (small) add(archived ? "MaxNodeLimit=10000 NodeLimitFudgeFactor=500" : "TieredStopAtLevel=1")
+    if (small && names !~ /Code(Cache|Heap)/) add("ReservedCodeCacheSize=32m")
+    # A start runs most methods a few hundred times. Compiling them all would take a quarter of its CPU time. A voter
+    # delays only the first tier: with later optimizations, a put would need a tenth more CPU time.
+    if (voter) {
+        add("Tier3InvocationThreshold=800 Tier3MinInvocationThreshold=400 Tier3CompileThreshold=8000 Tier3BackEdgeThreshold=240000")
+    } else {
+        add("CompileThresholdScaling=4")
+    }
+    # With less inlining, C2 needs half of the CPU time and less memory.
+    add("FreqInlineSize=80 InlineSmallCode=800")
+    # The C library keeps what the compilers and SQLite have freed, unless it is trimmed.
+    if (can_trim()) add("TrimNativeHeapInterval=5000")
+    # Compiler threads give way to those that serve requests. The JVM warns users other than root about the policy.
+    add("ThreadPriorityPolicy=1 CompilerThreadPriority=5 -PrintWarnings")
+}
