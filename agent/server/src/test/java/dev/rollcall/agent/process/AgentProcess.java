@@ -87,7 +87,8 @@ final class AgentProcess implements AutoCloseable {
 
     void start() {
         List<String> command = new ArrayList<>(wrapper);
-        command.addAll(List.of(JAVA, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
+        // Three processors give an agent two event loops on every machine.
+        command.addAll(List.of(JAVA, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:ActiveProcessorCount=3"));
         command.addAll(jvm);
         command.addAll(List.of("-jar", jar, "agent"));
         command.addAll(arguments);
