@@ -30,12 +30,7 @@ create_archive() {
     scratch=$(mktemp -d "$home/archive.XXXXXX" 2>/dev/null) || return 0
     trap '{ kill -KILL ${!:-}; wait; } 2>/dev/null || true; remove_scratch; exit 143' HUP INT TERM
     echo "rollcall: preparing for faster starts ($1), once; this takes up to a minute" >&2 || true
-    train "$1"
-    [ "$1" != tls ] || train client # both roles use this archive
-    # Newer JDKs number the classes of each list.
-    awk '{ sub(/ id: [0-9]+$/, "") } !seen[$0]++' "$scratch"/*.list >"$scratch/classes" &&
-        run_java -Xshare:dump "-XX:SharedClassListFile=$scratch/classes" "-XX:SharedArchiveFile=$scratch/classes.jsa" ||
-        rm -f "$scratch/classes.jsa"
+    dump_archive "$1" || rm -f "$scratch/classes.jsa"
     touch "$scratch/classes.jsa" # after a failure, an empty file prevents an attempt at each start
     sync "$scratch/classes.jsa"  # the JVM does not verify an archive, so it must not be incomplete after a power failure
     rm -f "$home/rollcall-$1"-*.jsa
@@ -44,8 +39,15 @@ create_archive() {
     trap - HUP INT TERM
 }
 
+dump_archive() {
+    train "$1" || return
+    [ "$1" != tls ] || train client || return # both roles use this archive
+    # Newer JDKs number the classes of each list.
+    awk '{ sub(/ id: [0-9]+$/, "") } !seen[$0]++' "$scratch"/*.list >"$scratch/classes" || return
+    run_java -Xshare:dump "-XX:SharedClassListFile=$scratch/classes" "-XX:SharedArchiveFile=$scratch/classes.jsa"
+}
+
 train() {
-    mkdir "$scratch/$1"
     run_java "-XX:DumpLoadedClassList=$scratch/$1.list" dev.rollcall.agent.AppCdsTraining "$1" "$scratch/$1"
 }
 

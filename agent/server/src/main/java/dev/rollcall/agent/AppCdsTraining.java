@@ -53,6 +53,10 @@ public final class AppCdsTraining {
     /** First argument of the child process that runs the store for a client agent. */
     private static final String STORE = "store";
 
+    private static final String CA_FILE = "ca.crt";
+    private static final String CERTIFICATE_FILE = "training.crt";
+    private static final String KEY_FILE = "training.key";
+
     private AppCdsTraining() {}
 
     /**
@@ -67,7 +71,7 @@ public final class AppCdsTraining {
             return;
         }
         List<Integer> ports = freePorts(3);
-        Path directory = Path.of(args[1]);
+        Path directory = Files.createDirectories(Path.of(args[1]));
         int clientPort = ports.get(0);
         int peerPort = ports.get(1);
         int otherPort = ports.get(2);
@@ -76,11 +80,14 @@ public final class AppCdsTraining {
             case "client" -> client(voterFlags, clientPort, otherPort);
             case "tls" ->
                 runUntilReady(tlsFlags(directory, clientPort, peerPort, otherPort), clientPort)
-                        && canEncrypt(otherPort)
-                        && canEncrypt(peerPort);
+                        && canEncrypt(directory, otherPort)
+                        && canEncrypt(directory, peerPort);
             default -> runUntilReady(voterFlags, clientPort);
         };
-        System.exit(trained ? 0 : 1);
+        if (!trained) {
+            Runtime.getRuntime().halt(1); // the agent's shutdown hook would exit with 0
+        }
+        System.exit(0);
     }
 
     /** Ends this process with its parent: standard input is a pipe from the parent, which closes when the parent exits. */
@@ -111,20 +118,22 @@ public final class AppCdsTraining {
     }
 
     private static List<String> tlsFlags(Path directory, int clientPort, int peerPort, int tlsPort) throws IOException {
-        CertificateAuthority.Issued issued = CertificateAuthority.create(
-                        "training", CertificateAuthority.Validity.of(Duration.ofDays(1)))
-                .pem();
-        Path certificate = Files.writeString(directory.resolve("training.crt"), issued.certificate());
-        Path key = Files.writeString(directory.resolve("training.key"), issued.key());
+        CertificateAuthority.Validity validity = CertificateAuthority.Validity.of(Duration.ofDays(1));
+        CertificateAuthority authority = CertificateAuthority.create("training", validity);
+        CertificateAuthority.Issued issued =
+                authority.issue("member", CertificateAuthority.Use.PEER, List.of("127.0.0.1"), validity);
+        Path ca = Files.writeString(directory.resolve(CA_FILE), authority.pem().certificate());
+        Path certificate = Files.writeString(directory.resolve(CERTIFICATE_FILE), issued.certificate());
+        Path key = Files.writeString(directory.resolve(KEY_FILE), issued.key());
         List<String> flags = new ArrayList<>(voterFlags(
                 directory, url(clientPort) + ",https://127.0.0.1:" + tlsPort, "https://127.0.0.1:" + peerPort));
         flags.addAll(List.of(
                 "--cert-file=" + certificate,
                 "--key-file=" + key,
-                "--trusted-ca-file=" + certificate,
+                "--trusted-ca-file=" + ca,
                 "--peer-cert-file=" + certificate,
                 "--peer-key-file=" + key,
-                "--peer-trusted-ca-file=" + certificate));
+                "--peer-trusted-ca-file=" + ca));
         return flags;
     }
 
@@ -192,10 +201,13 @@ public final class AppCdsTraining {
     }
 
     /** Whether a TLS handshake with a port succeeds. Members connect to each other in the same way. */
-    private static boolean canEncrypt(int port) throws IOException, InterruptedException {
+    private static boolean canEncrypt(Path directory, int port) throws IOException, InterruptedException {
+        var keys = new TlsSettings.KeyFiles(
+                directory.resolve(CERTIFICATE_FILE).toString(),
+                directory.resolve(KEY_FILE).toString());
+        var files = new TlsSettings.Files(null, keys, directory.resolve(CA_FILE).toString(), null);
         TlsCredentials credentials = TlsCredentials.of(
-                "training",
-                new TlsSettings(TlsSettings.Files.NONE, TlsSettings.Verification.NONE, TlsSettings.Protocols.DEFAULT));
+                "training", new TlsSettings(files, TlsSettings.Verification.OF_SERVERS, TlsSettings.Protocols.DEFAULT));
         CompletableFuture<NetSocket> connected = Vertx.vertx()
                 .createNetClient(new NetClientOptions().setSslEngineOptions(new FullHandshakes()))
                 .connect(new ConnectOptions()

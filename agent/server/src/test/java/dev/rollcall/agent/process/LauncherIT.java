@@ -9,13 +9,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the launcher and its AppCDS archives. */
-@LongTest(seconds = 51)
+@LongTest(seconds = 90)
 class LauncherIT {
     private static final String READY = "ready to serve client requests";
 
@@ -62,6 +63,19 @@ class LauncherIT {
         for (Path archive : archives()) {
             assertTrue(Files.size(archive) > 1 << 20);
         }
+    }
+
+    @Test
+    void killedTrainingCreatesNoArchive() throws Exception {
+        Process launcher = copy.start(List.of(), Map.of(), home.resolve("archive.log"), "archive");
+        Await.until(
+                "the training has recorded classes",
+                () -> copy.createdFiles().stream().anyMatch(scratch -> Files.exists(scratch.resolve("voter"))));
+        launcher.children().forEach(ProcessHandle::destroyForcibly);
+
+        assertTrue(launcher.waitFor(120, TimeUnit.SECONDS));
+        assertEquals(1, launcher.exitValue());
+        assertEquals(0, Files.size(archives().get(0)));
     }
 
     @Test
