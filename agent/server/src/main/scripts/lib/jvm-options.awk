@@ -2,7 +2,7 @@
 # does not start. Sizes are in MiB.
 #
 #   input      /proc/meminfo, /proc/self/cgroup, and what a JVM with the user's options prints for -XX:+PrintFlagsFinal
-#   variables  role: voter or client; archived: 1 if there is an AppCDS archive; release: the file of that name in the JDK
+#   variables  role: voter or client; release: the file of that name in the JDK
 #   output     the memory that the process may use, and the options
 
 function min(a, b) { return a < b ? a : b }
@@ -71,8 +71,8 @@ END {
         # garbage out of the old generation. A small heap has no room to spare for them.
         if (voter && heap >= 64) add("SurvivorRatio=3 TargetSurvivorRatio=90 MaxTenuringThreshold=2")
     }
-    # The second JIT compiler needs some of the 20 MiB that an archive saves.
-    if (small) add(archived ? "MaxNodeLimit=10000 NodeLimitFudgeFactor=500" : "TieredStopAtLevel=1")
+    # The memory of C2 grows with the size of a compilation.
+    if (small) add("MaxNodeLimit=10000 NodeLimitFudgeFactor=500")
     if (small && names !~ /Code(Cache|Heap)/) add("ReservedCodeCacheSize=32m")
     # A start runs most methods a few hundred times. Compiling them all would take a quarter of its CPU time. A voter
     # delays only the first tier: with later optimizations, a put would need a tenth more CPU time.

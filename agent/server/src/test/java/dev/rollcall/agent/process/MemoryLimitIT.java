@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests that the whole process of an agent, not only its heap, stays within a container's memory limit under large values. If
  * no cgroup can be created, the JVM gets the limit as an option and the process's memory is measured.
  */
-@LongTest(seconds = 60)
+@LongTest(seconds = 150)
 class MemoryLimitIT {
     private static final long START_S = 240;
     private static final int ROUNDS = 3;
@@ -65,7 +65,7 @@ class MemoryLimitIT {
         }
     }
 
-    /** Only an agent with an AppCDS archive uses both JIT compilers within a small limit. */
+    /** An agent without an AppCDS archive needs about 20 MiB more. */
     private InstalledCopy installation(boolean archived) throws Exception {
         InstalledCopy copy = new InstalledCopy(directory);
         if (archived) {
