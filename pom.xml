@@ -13,6 +13,7 @@
     <module>raft</module>
     <module>storage/api</module>
     <module>storage</module>
+    <module>registry/net</module>
     <module>registry</module>
     <module>agent</module>
     <module>sidecar-examples</module>
@@ -108,6 +109,11 @@
       <dependency>
         <groupId>dev.rollcall</groupId>
         <artifactId>rollcall-storage-api</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rollcall</groupId>
+        <artifactId>rollcall-net</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

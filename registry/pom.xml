@@ -12,6 +12,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-net</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-core</artifactId>
     </dependency>
@@ -78,12 +82,13 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>registry may only depend on vertx-core, its dependencies, slf4j-api and pcollections, because gateways embed this jar</message>
+                  <message>registry may only depend on registry/net, vertx-core, its dependencies, slf4j-api and pcollections, because gateways embed this jar</message>
                   <excludes>
                     <exclude>*:*:*:jar:compile</exclude>
                     <exclude>*:*:*:jar:runtime</exclude>
                   </excludes>
                   <includes>
+                    <include>dev.rollcall:rollcall-net</include>
                     <include>io.vertx:vertx-core</include>
                     <include>io.vertx:vertx-core-logging</include>
                     <include>io.netty:*</include>

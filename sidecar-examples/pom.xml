@@ -67,12 +67,13 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>sidecar-examples may use registry only</message>
+                  <message>sidecar-examples may use registry and registry/net only</message>
                   <excludes>
                     <exclude>dev.rollcall:*:*:jar:compile</exclude>
                     <exclude>dev.rollcall:*:*:jar:runtime</exclude>
                   </excludes>
                   <includes>
+                    <include>dev.rollcall:rollcall-net</include>
                     <include>dev.rollcall:rollcall-registry</include>
                   </includes>
                 </bannedDependencies>

@@ -13,6 +13,10 @@
   <dependencies>
     <dependency>
       <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-net</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-agent-client</artifactId>
     </dependency>
     <dependency>
@@ -61,12 +65,13 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/cli may use agent/client and storage/api only</message>
+                  <message>agent/cli may use agent/client, storage/api and registry/net only</message>
                   <excludes>
                     <exclude>dev.rollcall:*:*:jar:compile</exclude>
                     <exclude>dev.rollcall:*:*:jar:runtime</exclude>
                   </excludes>
                   <includes>
+                    <include>dev.rollcall:rollcall-net</include>
                     <include>dev.rollcall:rollcall-agent-client</include>
                     <include>dev.rollcall:rollcall-storage-api</include>
                   </includes>

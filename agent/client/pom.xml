@@ -13,6 +13,10 @@
   <dependencies>
     <dependency>
       <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-net</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-storage-api</artifactId>
     </dependency>
     <dependency>
@@ -76,12 +80,13 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/client may use storage/api only</message>
+                  <message>agent/client may use storage/api and registry/net only</message>
                   <excludes>
                     <exclude>dev.rollcall:*:*:jar:compile</exclude>
                     <exclude>dev.rollcall:*:*:jar:runtime</exclude>
                   </excludes>
                   <includes>
+                    <include>dev.rollcall:rollcall-net</include>
                     <include>dev.rollcall:rollcall-storage-api</include>
                   </includes>
                 </bannedDependencies>

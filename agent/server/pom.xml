@@ -18,6 +18,10 @@
   <dependencies>
     <dependency>
       <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-net</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-raft</artifactId>
     </dependency>
     <dependency>
@@ -205,12 +209,13 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/server may use raft, storage, storage/api, registry, agent/grpc and agent/client, and agent/cli in runtime scope only</message>
+                  <message>agent/server may use raft, storage, storage/api, registry, registry/net, agent/grpc and agent/client, and agent/cli in runtime scope only</message>
                   <excludes>
                     <exclude>dev.rollcall:*:*:jar:compile</exclude>
                     <exclude>dev.rollcall:*:*:jar:runtime</exclude>
                   </excludes>
                   <includes>
+                    <include>dev.rollcall:rollcall-net</include>
                     <include>dev.rollcall:rollcall-raft</include>
                     <include>dev.rollcall:rollcall-storage</include>
                     <include>dev.rollcall:rollcall-storage-api</include>

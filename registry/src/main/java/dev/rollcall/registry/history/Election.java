@@ -2,7 +2,7 @@ package dev.rollcall.registry.history;
 
 import dev.rollcall.registry.local.Lease;
 import dev.rollcall.registry.loop.EventLoopExecutor;
-import dev.rollcall.registry.loop.ExponentialBackoff;
+import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Compare;
@@ -38,7 +38,7 @@ final class Election {
     private final Delay delay;
     private final Listener listener;
     private final Lease lease;
-    private final ExponentialBackoff backoff = new ExponentialBackoff(50, 5_000, ThreadLocalRandom.current());
+    private final Backoff backoff = new Backoff(50, 5_000, ThreadLocalRandom.current());
     private @Nullable Watch watch;
     private long generation;
     private long candidacyTimer = -1;

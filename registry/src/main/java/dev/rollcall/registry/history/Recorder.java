@@ -2,7 +2,7 @@ package dev.rollcall.registry.history;
 
 import dev.rollcall.registry.history.RecordingSession.Limits;
 import dev.rollcall.registry.loop.EventLoopExecutor;
-import dev.rollcall.registry.loop.ExponentialBackoff;
+import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import io.vertx.core.Future;
@@ -19,7 +19,7 @@ final class Recorder {
     private final EventLoopExecutor loop;
     private final KeyValue store;
     private final Limits limits;
-    private final ExponentialBackoff backoff;
+    private final Backoff backoff;
     private volatile @Nullable RecordingSession session;
     private long generation;
     private long openedNanos;
@@ -27,7 +27,7 @@ final class Recorder {
     private long emptyRevision;
 
     /** @param backoff delays after errors */
-    Recorder(EventLoopExecutor loop, KeyValue store, Limits limits, ExponentialBackoff backoff) {
+    Recorder(EventLoopExecutor loop, KeyValue store, Limits limits, Backoff backoff) {
         this.loop = loop;
         this.store = store;
         this.limits = limits;

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.local;
 
 import dev.rollcall.registry.loop.EventLoopExecutor;
-import dev.rollcall.registry.loop.ExponentialBackoff;
+import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.port.KeyValue.Get;
@@ -35,7 +35,7 @@ final class CriticalTimer {
     private final KeyValue store;
     private final long minMs;
     private final Runnable onExpired;
-    private final ExponentialBackoff backoff = new ExponentialBackoff(1_000, 30_000, ThreadLocalRandom.current());
+    private final Backoff backoff = new Backoff(1_000, 30_000, ThreadLocalRandom.current());
     private String key = "";
     private @Nullable Duration limit;
     /** Start times in ms since the epoch: as stored, and as seen by this run. */

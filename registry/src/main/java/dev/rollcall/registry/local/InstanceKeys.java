@@ -1,7 +1,7 @@
 package dev.rollcall.registry.local;
 
 import dev.rollcall.registry.loop.EventLoopExecutor;
-import dev.rollcall.registry.loop.ExponentialBackoff;
+import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
@@ -29,7 +29,7 @@ final class InstanceKeys {
     private final EventLoopExecutor loop;
     private final KeyValue store;
     private final Runnable onChange;
-    private final ExponentialBackoff backoff = new ExponentialBackoff(50, 3_000, ThreadLocalRandom.current());
+    private final Backoff backoff = new Backoff(50, 3_000, ThreadLocalRandom.current());
     private final List<TrackedKey> previousKeys = new ArrayList<>();
     private TrackedKey instance;
     private TrackedKey endpoint;

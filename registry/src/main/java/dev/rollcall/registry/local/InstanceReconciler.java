@@ -1,7 +1,7 @@
 package dev.rollcall.registry.local;
 
 import dev.rollcall.registry.loop.EventLoopExecutor;
-import dev.rollcall.registry.loop.ExponentialBackoff;
+import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -41,7 +41,7 @@ final class InstanceReconciler {
     private final Desired desired;
     private final InstanceKeys keys;
     private final Lease lease;
-    private final ExponentialBackoff backoff = new ExponentialBackoff(50, 3_000, ThreadLocalRandom.current());
+    private final Backoff backoff = new Backoff(50, 3_000, ThreadLocalRandom.current());
     private AgentIdentity agent;
     private boolean epochAdjusted;
     private RegistrationState state = RegistrationState.WAITING;

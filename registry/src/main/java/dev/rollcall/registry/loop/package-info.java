@@ -1,4 +1,4 @@
-/** Event loop confinement of mutable state, and backoff between retries. */
+/** Event loop confinement of mutable state. */
 @NullMarked
 package dev.rollcall.registry.loop;
 

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.model;
 
+import dev.rollcall.net.Authority;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -150,11 +151,11 @@ public sealed interface CheckAction {
             String port = parts.group(3) == null ? "" : parts.group(3);
             String host;
             try {
-                host = HostPort.parseHost(parts.group(2));
+                host = HostPort.requireHost("host", Authority.parse(parts.group(2)).host());
                 if (!port.isEmpty()) {
                     HostPort.requirePort("port", Integer.parseInt(port));
                 }
-            } catch (InvalidServiceException invalidHost) {
+            } catch (InvalidServiceException | IllegalArgumentException invalidHost) {
                 throw invalid(url);
             }
             String urlHost = host.indexOf(':') >= 0 ? parts.group(2) : host;

@@ -1,9 +1,10 @@
 package dev.rollcall.registry.model;
 
+import dev.rollcall.net.Authority;
 import java.net.IDN;
 
 /**
- * A host name or IP address and a port.
+ * A validated host name or IP address and a port.
  *
  * <p>Host names follow what resolvers and etcd accept, which is more than {@link java.net.URI} allows: {@code my_app_1}
  * and {@code 4f5e6d7c8b9a} are valid. Internationalised names are stored in their ASCII form.
@@ -21,46 +22,21 @@ public record HostPort(String host, int port) {
 
     /** Parses {@code host:port}, {@code 10.0.0.7:80} or {@code [::1]:80}. */
     public static HostPort parse(String text) {
-        int colon = text.lastIndexOf(':');
-        String host = colon < 0 ? "" : text.substring(0, colon);
-        if (host.isEmpty() || (!isBracketed(host) && host.indexOf(':') >= 0)) {
-            throw new InvalidServiceException("'" + text + "' is not host:port");
-        }
         try {
-            return new HostPort(parseHost(host), Integer.parseInt(text.substring(colon + 1)));
-        } catch (NumberFormatException notANumber) {
-            throw new InvalidServiceException("'" + text + "' is not host:port: the port must be a number");
+            Authority authority = Authority.parse(text).requirePort();
+            return new HostPort(authority.host(), authority.port());
+        } catch (IllegalArgumentException e) {
+            throw new InvalidServiceException("'" + text + "' is not host:port: " + e.getMessage());
         }
     }
 
     /**
-     * Parses the host part of a {@code host:port} or URL: a name, an IPv4 address, or an IPv6 address in brackets.
+     * Validates a host without brackets and returns it in ASCII.
      *
-     * @return the host without brackets
+     * @param what name of the value in the error message
+     * @throws InvalidServiceException if it is neither a host name nor an IP address
      */
-    public static String parseHost(String text) {
-        if (!isBracketed(text)) {
-            if (text.indexOf(':') >= 0) {
-                throw new InvalidServiceException("'" + text + "' is not a host: an IPv6 address needs brackets");
-            }
-            return requireHost("host", text);
-        }
-        String address = text.substring(1, text.length() - 1);
-        if (address.indexOf(':') < 0) {
-            throw new InvalidServiceException("'" + text + "' is not a host: only an IPv6 address has brackets");
-        }
-        // RFC 6874 encodes the '%' before a zone id as %25, but most tools do not encode it.
-        int zone = address.indexOf("%25");
-        boolean encoded = zone >= 0 && zone + 3 < address.length();
-        return requireHost("host", encoded ? address.substring(0, zone + 1) + address.substring(zone + 3) : address);
-    }
-
-    private static boolean isBracketed(String host) {
-        return host.startsWith("[") && host.endsWith("]");
-    }
-
-    /** Validates a host without brackets and returns it in ASCII. */
-    static String requireHost(String what, String host) {
+    public static String requireHost(String what, String host) {
         String ascii = toAscii(host);
         if (ascii.isEmpty()
                 || ascii.length() > MAX_HOST_LENGTH + (ascii.endsWith(".") ? 1 : 0)
@@ -107,6 +83,6 @@ public record HostPort(String host, int port) {
     /** Returns {@code host:port}, with brackets around an IPv6 address. */
     @Override
     public String toString() {
-        return host.indexOf(':') >= 0 ? "[" + host + "]:" + port : host + ":" + port;
+        return new Authority(host, port).toString();
     }
 }

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.resolver;
 
-import dev.rollcall.registry.loop.ExponentialBackoff;
+import dev.rollcall.net.Backoff;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClientAgent;
@@ -8,7 +8,7 @@ import io.vertx.core.http.HttpClientConnection;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpConnectOptions;
 import io.vertx.core.http.HttpVersion;
-import io.vertx.core.net.HostAndPort;
+import dev.rollcall.registry.model.HostPort;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -44,7 +44,7 @@ final class AgentConnection {
 
     private @Nullable HttpClientConnection connection;
     private int agentIndex;
-    private final ExponentialBackoff backoff;
+    private final Backoff backoff;
     private int failures;
     private boolean closed;
 
@@ -52,7 +52,7 @@ final class AgentConnection {
         this.vertx = vertx;
         this.options = options;
         long maxBackoffMs = Math.max(2, options.maxBackoff().toMillis());
-        this.backoff = new ExponentialBackoff(Math.min(FIRST_BACKOFF_MS, maxBackoffMs), maxBackoffMs, new Random());
+        this.backoff = new Backoff(Math.min(FIRST_BACKOFF_MS, maxBackoffMs), maxBackoffMs, new Random());
         this.listener = listener;
         this.client = vertx.createHttpClient(new HttpClientOptions()
                 .setProtocolVersion(HttpVersion.HTTP_2)
@@ -66,7 +66,7 @@ final class AgentConnection {
             return;
         }
         int attemptedIndex = agentIndex;
-        HostAndPort agent = agent();
+        HostPort agent = agent();
         // A suspended process still accepts connections but never responds.
         long deadline = vertx.setTimer(CONNECT_TIMEOUT_MS, timer -> tryNext(attemptedIndex, "does not respond"));
         open(agent)
@@ -76,7 +76,7 @@ final class AgentConnection {
                         failure -> tryNext(attemptedIndex, "cannot connect: " + AgentTls.reason(failure)));
     }
 
-    private Future<HttpClientConnection> open(HostAndPort agent) {
+    private Future<HttpClientConnection> open(HostPort agent) {
         HttpConnectOptions to = new HttpConnectOptions().setHost(agent.host()).setPort(agent.port());
         return options.tls()
                 ? AgentTls.read(vertx, options)
@@ -154,7 +154,7 @@ final class AgentConnection {
         vertx.setTimer(backoff.nextDelayMs(), timer -> connect());
     }
 
-    private HostAndPort agent() {
+    private HostPort agent() {
         return options.agents().get(Math.floorMod(agentIndex, options.agents().size()));
     }
 }

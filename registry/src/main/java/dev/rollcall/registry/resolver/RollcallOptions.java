@@ -1,7 +1,9 @@
 package dev.rollcall.registry.resolver;
 
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.net.Authority;
 import dev.rollcall.registry.balance.EjectionPolicy;
-import io.vertx.core.net.HostAndPort;
+import dev.rollcall.registry.model.HostPort;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -15,7 +17,7 @@ public final class RollcallOptions {
     private static final String HTTPS = "https://";
 
     // Modified only while a copy is created.
-    private List<HostAndPort> agents = List.of();
+    private List<HostPort> agents = List.of();
     private boolean tls;
     private @Nullable Path caFile;
     private @Nullable Path certificateFile;
@@ -145,7 +147,7 @@ public final class RollcallOptions {
         return with(copy -> copy.observer = other);
     }
 
-    List<HostAndPort> agents() {
+    List<HostPort> agents() {
         return agents;
     }
 
@@ -205,16 +207,17 @@ public final class RollcallOptions {
         return observer;
     }
 
-    private static HostAndPort parseAgent(String text, boolean tls) {
+    private static HostPort parseAgent(String text, boolean tls) {
         if (text.startsWith(HTTPS) != tls) {
             throw new IllegalArgumentException("either all agents or none must begin with https://: " + text);
         }
-        HostAndPort parsed = HostAndPort.parseAuthority(
-                text.substring(tls ? HTTPS.length() : 0).trim(), DEFAULT_AGENT_PORT);
-        if (parsed == null) {
-            throw new IllegalArgumentException("invalid agent address, expected host:port: " + text);
+        try {
+            Authority agent = Authority.parse(text.substring(tls ? HTTPS.length() : 0).trim());
+            int port = agent.port() == Authority.NO_PORT ? DEFAULT_AGENT_PORT : agent.requirePort().port();
+            return new HostPort(agent.host(), port);
+        } catch (IllegalArgumentException | InvalidServiceException e) {
+            throw new IllegalArgumentException("invalid agent address, expected host:port: " + text, e);
         }
-        return parsed;
     }
 
     private static Duration requirePositive(String name, Duration duration) {

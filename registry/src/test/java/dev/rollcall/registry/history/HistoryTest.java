@@ -11,7 +11,7 @@ import dev.rollcall.registry.history.HistoryReader.Query;
 import dev.rollcall.registry.history.HistoryReader.Result;
 import dev.rollcall.registry.history.RecordingSession.Limits;
 import dev.rollcall.registry.loop.EventLoopExecutor;
-import dev.rollcall.registry.loop.ExponentialBackoff;
+import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.Status;
@@ -191,7 +191,7 @@ class HistoryTest {
     void continuesAtOnceAfterFullQueue() {
         EventLoopExecutor loop = new EventLoopExecutor(vertx);
         Recorder recorder = new Recorder(
-                loop, store, new Limits(0, 60_000), new ExponentialBackoff(3_600_000, 3_600_000, new Random()));
+                loop, store, new Limits(0, 60_000), new Backoff(3_600_000, 3_600_000, new Random()));
         loop.run(() -> recorder.start(new Compare("recorder", 0)));
         Records.put(store, "orders", "o1");
         awaitEvents("orders", "registered");

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.net.Authority;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -102,14 +103,14 @@ final class InstancesCommand extends RemoteCommand {
                 : new Table("ID", "ADDRESS", "STATUS", "ZONE", "WEIGHT", "TAGS");
         for (JsonObject instance : instances) {
             String address = instance.getString("address", "");
-            String host = address.indexOf(':') >= 0 ? "[" + address + "]" : address;
+            int port = instance.getInteger("port", 0);
             List<@Nullable Object> cells = new ArrayList<>();
             if (service.isEmpty()) {
                 cells.add(instance.getString("service"));
             }
             cells.addAll(Arrays.asList(
                     instance.getString("id"),
-                    instance.getInteger("port", 0) == 0 ? address : host + ":" + instance.getValue("port"),
+                    port == 0 ? address : new Authority(address, port).toString(),
                     instance.getString("status"),
                     instance.getString("zone"),
                     instance.getValue("weight"),

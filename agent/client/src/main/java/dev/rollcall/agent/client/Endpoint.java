@@ -1,5 +1,6 @@
 package dev.rollcall.agent.client;
 
+import dev.rollcall.net.Authority;
 import dev.rollcall.agent.net.HostAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,19 +39,12 @@ public record Endpoint(String host, int port, boolean tls) {
         if (rest.endsWith("/")) {
             rest = rest.substring(0, rest.length() - 1);
         }
-        int colon = rest.lastIndexOf(':');
-        String host = colon < 0 ? rest : rest.substring(0, colon);
-        if (host.startsWith("[") && host.endsWith("]")) {
-            // URLs encode the '%' before an IPv6 zone as %25.
-            host = host.substring(1, host.length() - 1).replaceFirst("%25(?=.)", "%");
-        } else if (host.indexOf(':') >= 0) {
-            throw new IllegalArgumentException(
-                    "endpoint " + text + ": an IPv6 address needs brackets, as in [::1]:2379");
+        try {
+            Authority authority = Authority.parse(rest).requirePort();
+            return new Endpoint(authority.host(), authority.port(), tls);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("endpoint " + text + ": expected host:port: " + e.getMessage(), e);
         }
-        if (colon < 0 || host.isEmpty()) {
-            throw new IllegalArgumentException("endpoint " + text + ": expected host:port");
-        }
-        return new Endpoint(host, port(text, rest.substring(colon + 1)), tls);
     }
 
     /**
@@ -73,21 +67,9 @@ public record Endpoint(String host, int port, boolean tls) {
                         || (HostAddress.isLoopback(host) && HostAddress.isLoopback(other.host)));
     }
 
-    private static int port(String text, String digits) {
-        try {
-            int port = Integer.parseInt(digits);
-            if (port > 0 && port < 65_536) {
-                return port;
-            }
-        } catch (NumberFormatException e) {
-            // Reported below, like a number that is out of range.
-        }
-        throw new IllegalArgumentException("endpoint " + text + ": '" + digits + "' is not a port");
-    }
-
     /** Host and port, with IPv6 addresses in brackets. */
     public String authority() {
-        return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
+        return new Authority(host, port).toString();
     }
 
     @Override

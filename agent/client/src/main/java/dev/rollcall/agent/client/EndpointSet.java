@@ -1,6 +1,6 @@
 package dev.rollcall.agent.client;
 
-import dev.rollcall.agent.net.Backoff;
+import dev.rollcall.net.Backoff;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -169,7 +169,7 @@ final class EndpointSet {
         boolean wasAvailable = !node.down;
         node.lastError = error;
         node.down = true;
-        node.retryNanos = nanoTime.getAsLong() + TimeUnit.MILLISECONDS.toNanos(node.backoff.nextMs());
+        node.retryNanos = nanoTime.getAsLong() + TimeUnit.MILLISECONDS.toNanos(node.backoff.nextDelayMs());
         if (index == current) {
             for (int i = 1; i < nodes.size(); i++) {
                 int other = (current + i) % nodes.size();

@@ -6,7 +6,7 @@ import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.net.Backoff;
+import dev.rollcall.net.Backoff;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.LeaseKeepAliveRequest;
@@ -120,7 +120,7 @@ final class SharedKeepAlive {
         }
         if (backoffDue) {
             inBackoff = true;
-            vertx.setTimer(backoff.nextMs(), id -> resume());
+            vertx.setTimer(backoff.nextDelayMs(), id -> resume());
             return false;
         }
         backoffDue = true;

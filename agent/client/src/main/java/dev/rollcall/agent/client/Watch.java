@@ -1,6 +1,6 @@
 package dev.rollcall.agent.client;
 
-import dev.rollcall.agent.net.Backoff;
+import dev.rollcall.net.Backoff;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.Event;
 import io.vertx.core.Future;
@@ -78,7 +78,7 @@ public final class Watch {
         @Override
         public void closed(Throwable cause) {
             synchronized (Watch.this) {
-                vertx.setTimer(backoff.nextMs(), id -> open());
+                vertx.setTimer(backoff.nextDelayMs(), id -> open());
             }
         }
     }

@@ -17,8 +17,6 @@ class ClientRulesTest {
 
     @ArchTest
     static final ArchRule PUBLIC_APIS_ONLY = noClasses()
-            .that()
-            .doNotHaveFullyQualifiedName("dev.rollcall.agent.call.Bytes") // Vert.x has no public way to avoid the copy.
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage("io.vertx..impl..", "io.vertx..internal..", "io.netty..internal..");

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.config;
 
+import dev.rollcall.net.Authority;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InvalidServiceException;
 import java.util.Collection;
@@ -17,8 +18,6 @@ import java.util.stream.Collectors;
  * @param tls whether the scheme is https
  */
 public record HttpUrl(String host, int port, boolean tls) {
-    private static final int MAX_PORT = 65_535;
-
     /** An http URL. */
     public HttpUrl(String host, int port) {
         this(host, port, false);
@@ -46,14 +45,13 @@ public record HttpUrl(String host, int port, boolean tls) {
         if (authority.endsWith("/")) {
             authority = authority.substring(0, authority.length() - 1);
         }
-        int end = authority.lastIndexOf(':');
-        int port = end < 0 ? -1 : port(authority.substring(end + 1));
-        if (port < 0) {
-            throw malformed(text);
-        }
         try {
-            return new HttpUrl(HostPort.parseHost(authority.substring(0, end)), port, scheme.equals("https"));
-        } catch (InvalidServiceException notAHost) {
+            Authority address = Authority.parse(authority);
+            if (address.port() == Authority.NO_PORT) {
+                throw malformed(text);
+            }
+            return new HttpUrl(HostPort.requireHost("host", address.host()), address.port(), scheme.equals("https"));
+        } catch (IllegalArgumentException | InvalidServiceException notAnAddress) {
             throw malformed(text);
         }
     }
@@ -84,14 +82,6 @@ public record HttpUrl(String host, int port, boolean tls) {
         return new ConfigException("'" + text + "' is not of the form http://host:port");
     }
 
-    /** The port, or -1 if the text is not a port number. */
-    private static int port(String digits) {
-        boolean number =
-                !digits.isEmpty() && digits.length() <= 5 && digits.chars().allMatch(c -> c >= '0' && c <= '9');
-        int port = number ? Integer.parseInt(digits) : -1;
-        return port <= MAX_PORT ? port : -1;
-    }
-
     /** Whether the host is a wildcard address, to which clients cannot connect. */
     public boolean wildcard() {
         return host.equals("0.0.0.0") || host.equals("::");
@@ -109,7 +99,7 @@ public record HttpUrl(String host, int port, boolean tls) {
 
     /** Host and port, with IPv6 addresses in brackets. */
     public String authority() {
-        return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
+        return new Authority(host, port).toString();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http;
 
+import dev.rollcall.net.Authority;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.HttpUrl;
 import io.netty.util.NetUtil;
@@ -62,11 +63,13 @@ public final class HostHeaderFilter implements Handler<RoutingContext> {
                 .send(context);
     }
 
-    /** Returns the host of a Host header. Vert.x does not parse headers that are not a valid authority. */
+    /** Returns the host of a Host header, or the whole header if it is invalid. Browsers send only valid ones. */
     private static String host(String header) {
-        int colon = header.lastIndexOf(':');
-        String host = colon > header.lastIndexOf(']') ? header.substring(0, colon) : header;
-        return host.startsWith("[") && host.endsWith("]") ? host.substring(1, host.length() - 1) : normalized(host);
+        try {
+            return normalized(Authority.parse(header).host());
+        } catch (IllegalArgumentException invalid) {
+            return normalized(header);
+        }
     }
 
     private boolean isAllowed(String host) {

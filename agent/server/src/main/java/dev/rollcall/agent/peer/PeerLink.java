@@ -1,7 +1,7 @@
 package dev.rollcall.agent.peer;
 
 import dev.rollcall.agent.config.HttpUrl;
-import dev.rollcall.agent.net.Backoff;
+import dev.rollcall.net.Backoff;
 import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.agent.tls.TlsCredentials;
 import io.netty.channel.ConnectTimeoutException;
@@ -234,7 +234,7 @@ final class PeerLink {
 
     private void dialLater() {
         if (!closed) {
-            vertx.setTimer(backoff.nextMs(), id -> dial());
+            vertx.setTimer(backoff.nextDelayMs(), id -> dial());
         }
     }
 

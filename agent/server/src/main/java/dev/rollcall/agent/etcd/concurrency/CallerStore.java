@@ -10,7 +10,7 @@ import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.client.WatchListener;
 import dev.rollcall.agent.client.WatchStream;
 import dev.rollcall.agent.etcd.common.Requests;
-import dev.rollcall.agent.net.Backoff;
+import dev.rollcall.net.Backoff;
 import dev.rollcall.storage.api.Compare;
 import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.DeleteRangeResponse;
@@ -143,7 +143,7 @@ final class CallerStore {
      */
     void retry(Throwable cause, Runnable step, Consumer<Throwable> failed) {
         if (cause instanceof EtcdException error && error.code() == UNAVAILABLE) {
-            retryTimer = vertx.setTimer(backoff.nextMs(), id -> step.run());
+            retryTimer = vertx.setTimer(backoff.nextDelayMs(), id -> step.run());
         } else {
             failed.accept(cause);
         }

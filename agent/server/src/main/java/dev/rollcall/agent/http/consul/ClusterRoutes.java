@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.consul;
 
+import dev.rollcall.net.Authority;
 import dev.rollcall.agent.config.Version;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.registry.table.EndpointTable;
@@ -72,11 +73,9 @@ final class ClusterRoutes {
             JsonArray all = new JsonArray();
             TreeSet<String> listed = new TreeSet<>();
             for (JsonObject member : objects(members)) {
-                String address = peerAddress(member);
-                int colon = address.lastIndexOf(':');
                 String name = member.getString("name");
                 if (listed.add(name)) {
-                    all.add(member(name, colon < 0 ? address : address.substring(0, colon), "consul"));
+                    all.add(member(name, peerHost(member), "consul"));
                 }
             }
             for (Node node : catalog.nodesByName(table.snapshot()).values()) {
@@ -165,6 +164,15 @@ final class ClusterRoutes {
     }
 
     /** Returns host and port of the first peer URL. */
+    private static String peerHost(JsonObject member) {
+        String address = peerAddress(member);
+        try {
+            return Authority.parse(address).host();
+        } catch (IllegalArgumentException noTcpUrl) {
+            return address;
+        }
+    }
+
     private static String peerAddress(JsonObject member) {
         JsonArray urls = member.getJsonArray("peerUrls");
         return urls.isEmpty() ? "" : urls.getString(0).replaceFirst("^[a-z]+://", "");

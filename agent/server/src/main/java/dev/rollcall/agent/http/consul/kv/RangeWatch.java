@@ -7,7 +7,7 @@ import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.net.Backoff;
+import dev.rollcall.net.Backoff;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.WatchCreateRequest;
@@ -184,7 +184,7 @@ final class RangeWatch {
         }
 
         private void reopenLater() {
-            vertx.setTimer(backoff.nextMs(), id -> RangeWatch.this.open());
+            vertx.setTimer(backoff.nextDelayMs(), id -> RangeWatch.this.open());
         }
     }
 }

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.loop;
+package dev.rollcall.net;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,7 +9,7 @@ class BackoffTest {
     @Test
     void delaysDoubleUpToMaximumWithJitter() {
         for (int seed = 0; seed < 100; seed++) {
-            ExponentialBackoff backoff = new ExponentialBackoff(100, 1_000, new SplittableRandom(seed));
+            Backoff backoff = new Backoff(100, 1_000, new SplittableRandom(seed));
             for (int round = 0; round < 2; round++) {
                 for (long baseMs : new long[] {100, 200, 400, 800, 1_000, 1_000}) {
                     long delayMs = backoff.nextDelayMs();

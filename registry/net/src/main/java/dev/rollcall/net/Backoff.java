@@ -1,4 +1,4 @@
-package dev.rollcall.registry.loop;
+package dev.rollcall.net;
 
 import java.util.random.RandomGenerator;
 
@@ -6,13 +6,13 @@ import java.util.random.RandomGenerator;
  * Exponential backoff with jitter. Delays double up to a maximum, and each is shortened by a random part of up to half,
  * so that agents that lost the same server do not reconnect at the same time. Not thread-safe.
  */
-public final class ExponentialBackoff {
+public final class Backoff {
     private final long initialMs;
     private final long maxMs;
     private final RandomGenerator random;
     private long nextMs;
 
-    public ExponentialBackoff(long initialMs, long maxMs, RandomGenerator random) {
+    public Backoff(long initialMs, long maxMs, RandomGenerator random) {
         if (initialMs < 2 || maxMs < initialMs) {
             throw new IllegalArgumentException(
                     "backoff requires 2 <= initialMs <= maxMs, got " + initialMs + " and " + maxMs);
