@@ -35,20 +35,9 @@ public record Instance(
         meta = InstanceRecord.ordered(meta);
     }
 
-    /** Creates an instance without details. */
-    public Instance(
-            String service,
-            String id,
-            String address,
-            int port,
-            Status status,
-            String zone,
-            List<String> tags,
-            Map<String, String> meta,
-            int weight,
-            int ttlSeconds,
-            AgentIdentity agent) {
-        this(service, id, address, port, status, zone, tags, meta, weight, ttlSeconds, agent, InstanceDetails.NONE);
+    /** Starts an instance without address. The defaults are those of a service definition; the status is passing. */
+    public static Builder builder(String service, String id, AgentIdentity agent) {
+        return new Builder(service, id, agent);
     }
 
     /** Creates the instance for a definition that has its id and address (see {@link ServiceDefinition#at}). */
@@ -56,18 +45,15 @@ public record Instance(
         if (definition.id() == null || definition.address() == null) {
             throw new IllegalArgumentException("definition of " + definition.name() + " lacks its id or address");
         }
-        return new Instance(
-                definition.name(),
-                definition.id(),
-                definition.address(),
-                definition.port(),
-                status,
-                definition.zone(),
-                definition.tags(),
-                definition.meta(),
-                definition.weight(),
-                definition.ttlSeconds(),
-                agent);
+        return builder(definition.name(), definition.id(), agent)
+                .address(definition.address(), definition.port())
+                .status(status)
+                .zone(definition.zone())
+                .tags(definition.tags())
+                .meta(definition.meta())
+                .weight(definition.weight())
+                .ttlSeconds(definition.ttlSeconds())
+                .build();
     }
 
     /** Returns the instance with other details. */
@@ -90,5 +76,77 @@ public record Instance(
     /** Whether the instance may receive traffic. */
     public boolean isEndpoint() {
         return status.getsTraffic();
+    }
+
+    /** Creates an instance. The methods set the components of the same name. */
+    public static final class Builder {
+        private final String service;
+        private final String id;
+        private final AgentIdentity agent;
+        private String address = "";
+        private int port;
+private Status status = Status.PASSING;
+private String zone = "";
+private List<String> tags = List.of();
+private Map<String, String> meta = Map.of();
+private int weight = ServiceDefinition.DEFAULT_WEIGHT;
+private int ttlSeconds = ServiceDefinition.DEFAULT_TTL_SECONDS;
+private InstanceDetails details = InstanceDetails.NONE;
+
+        private Builder(String service, String id, AgentIdentity agent) {
+            this.service = service;
+            this.id = id;
+            this.agent = agent;
+        }
+
+        public Builder address(String host, int servicePort) {
+            address = host;
+            port = servicePort;
+            return this;
+        }
+
+public Builder status(Status value) {
+status = value;
+return this;
+}
+
+public Builder zone(String value) {
+zone = value;
+return this;
+}
+
+public Builder tags(List<String> value) {
+tags = value;
+return this;
+}
+
+public Builder meta(Map<String, String> value) {
+meta = value;
+return this;
+}
+
+public Builder weight(int value) {
+weight = value;
+return this;
+}
+
+public Builder ttlSeconds(int value) {
+ttlSeconds = value;
+return this;
+}
+
+public Builder details(InstanceDetails value) {
+details = value;
+return this;
+}
+
+        /**
+         * Creates the instance.
+         *
+         * @throws InvalidServiceException if a name, the address or the port is invalid
+         */
+        public Instance build() {
+            return new Instance(service, id, address, port, status, zone, tags, meta, weight, ttlSeconds, agent, details);
+        }
     }
 }

@@ -122,19 +122,7 @@ public final class InstanceRecord {
         try {
             JsonObject json = new JsonObject(value);
             JsonObject agent = json.getJsonObject("agent", new JsonObject());
-            instance = new Instance(
-                    json.getString("service", ""),
-                    json.getString("id", ""),
-                    json.getString("address", ""),
-                    json.getInteger("port", 0),
-                    Status.parse(json.getString("status", "")),
-                    json.getString("zone", ""),
-                    texts(json.getJsonArray("tags", new JsonArray())),
-                    textMap(json.getJsonObject("meta", new JsonObject())),
-                    json.getInteger("weight", ServiceDefinition.DEFAULT_WEIGHT),
-                    json.getInteger("ttl", ServiceDefinition.DEFAULT_TTL_SECONDS),
-                    new AgentIdentity(agent.getString("id", ""), agent.getLong("epoch", 0L)),
-                    decodeDetails(json));
+            instance = Instance.builder(json.getString("service", ""), json.getString("id", ""), new AgentIdentity(agent.getString("id", ""), agent.getLong("epoch", 0L))).address(json.getString("address", ""), json.getInteger("port", 0)).status(Status.parse(json.getString("status", ""))).zone(json.getString("zone", "")).tags(texts(json.getJsonArray("tags", new JsonArray()))).meta(textMap(json.getJsonObject("meta", new JsonObject()))).weight(json.getInteger("weight", ServiceDefinition.DEFAULT_WEIGHT)).ttlSeconds(json.getInteger("ttl", ServiceDefinition.DEFAULT_TTL_SECONDS)).details(decodeDetails(json)).build();
         } catch (DecodeException | ClassCastException | NullPointerException malformed) {
             // JsonObject reports nulls and values of the wrong type with these exceptions.
             throw new InvalidServiceException("record " + key + " is not a valid instance record");

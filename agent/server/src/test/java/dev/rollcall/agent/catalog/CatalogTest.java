@@ -47,18 +47,7 @@ class CatalogTest {
     }
 
     static Instance instance(String service, String id, String zone) {
-        return new Instance(
-                service,
-                id,
-                "10.0.0.1",
-                80,
-                Status.PASSING,
-                zone,
-                List.of(),
-                Map.of(),
-                100,
-                10,
-                new AgentIdentity("a", 1));
+        return Instance.builder(service, id, new AgentIdentity("a", 1)).address("10.0.0.1", 80).zone(zone).weight(100).ttlSeconds(10).build();
     }
 
     private static List<String> ids(Catalog catalog, String filter) {

@@ -28,42 +28,9 @@ class FilterTest {
 
     /** The same records as in {@code src/test/go-bexpr/main.go}. */
     private static final List<Instance> RECORDS = List.of(
-            new Instance(
-                    "web",
-                    "web-1",
-                    "10.0.0.1",
-                    80,
-                    Status.PASSING,
-                    "eu-1",
-                    List.of("blue", "v1"),
-                    Map.of("version", "7", "app-name", "shop"),
-                    100,
-                    10,
-                    new AgentIdentity("a1", 5)),
-            new Instance(
-                    "web",
-                    "web-2",
-                    "10.0.0.2",
-                    8080,
-                    Status.CRITICAL,
-                    "",
-                    List.of(),
-                    Map.of(),
-                    1,
-                    10,
-                    new AgentIdentity("a2", 6)),
-            new Instance(
-                    "db",
-                    "db-1",
-                    "db.example",
-                    5432,
-                    Status.WARNING,
-                    "us",
-                    List.of("v1"),
-                    Map.of("version", "", "k", "a b"),
-                    50,
-                    30,
-                    new AgentIdentity("a1", 5)));
+            Instance.builder("web", "web-1", new AgentIdentity("a1", 5)).address("10.0.0.1", 80).zone("eu-1").tags(List.of("blue", "v1")).meta(Map.of("version", "7", "app-name", "shop")).weight(100).ttlSeconds(10).build(),
+            Instance.builder("web", "web-2", new AgentIdentity("a2", 6)).address("10.0.0.2", 8080).status(Status.CRITICAL).weight(1).ttlSeconds(10).build(),
+            Instance.builder("db", "db-1", new AgentIdentity("a1", 5)).address("db.example", 5432).status(Status.WARNING).zone("us").tags(List.of("v1")).meta(Map.of("version", "", "k", "a b")).weight(50).ttlSeconds(30).build());
 
     private static String evaluate(String text) {
         Filter filter;
@@ -78,8 +45,7 @@ class FilterTest {
     }
 
     private static Instance inZone(String zone) {
-        return new Instance(
-                "web", "i", "h", 1, Status.PASSING, zone, List.of(), Map.of(), 1, 10, new AgentIdentity("a", 0));
+        return Instance.builder("web", "i", new AgentIdentity("a", 0)).address("h", 1).zone(zone).weight(1).ttlSeconds(10).build();
     }
 
     private static void assertProblem(String problem, String filter) {
