@@ -106,7 +106,7 @@ public final class Agent {
     private Agent(AgentConfig config) {
         this.systemd = SystemdNotifier.to(System.getenv("NOTIFY_SOCKET"));
         this.config = config;
-        if (config.role() != ConfiguredRole.VOTER) {
+        if (config.identity().role() != ConfiguredRole.VOTER) {
             recovery.done();
         }
         this.vertx = ServerTransport.vertx(new VertxOptions()
@@ -118,8 +118,8 @@ public final class Agent {
         HeapShares heap = HeapShares.ofThisProcess();
         this.memory = new ClientMemoryLimiter(
                 vertx, new ClientMemoryLimiter.Limits(heap.openCalls(), heap.clientBufferBytes()), loops);
-        OpenFileLimit files = OpenFileLimit.ofThisProcess(config.role(), Discovery.checks(config))
-                .reserving(DnsServer.files(config.dns()));
+        OpenFileLimit files = OpenFileLimit.ofThisProcess(config.identity().role(), Discovery.checks(config))
+                .reserving(DnsServer.files(config.discovery().dns()));
         String warning = files.warning();
         if (warning != null) {
             log.warn("{}", warning);
@@ -137,7 +137,7 @@ public final class Agent {
         this.ownAddresses = Discovery.ownAddresses(config);
         this.ports = ports(connections);
         new CertificateRefresh(vertx, config.tls().all()).start(metrics);
-        this.dns = new DnsServer(config.dns(), metrics);
+        this.dns = new DnsServer(config.discovery().dns(), metrics);
     }
 
     private List<ClientPorts> ports(ClientConnections connections) {
@@ -210,10 +210,10 @@ public final class Agent {
      * configuration error.
      */
     private SocketAddress replaceLostAddress(SocketAddress given) {
-        if (config.role() != ConfiguredRole.VOTER || !HostAddress.isUnassigned(given.host())) {
+        if (config.identity().role() != ConfiguredRole.VOTER || !HostAddress.isUnassigned(given.host())) {
             return given;
         }
-        return Optional.ofNullable(new AddressFile(config.dataDir()).read().get(given.host()))
+        return Optional.ofNullable(new AddressFile(config.storage().dataDir()).read().get(given.host()))
                 .flatMap(name -> HostAddress.ofInterface(name).or(HostAddress::ofDefaultRoute))
                 .map(address -> {
                     log.warn(
@@ -238,8 +238,8 @@ public final class Agent {
 
     /** Takes time in proportion to the size of the store. */
     private Components recover() {
-        boolean voter = config.role() == ConfiguredRole.VOTER;
-        AgentRole role = switch (config.role()) {
+        boolean voter = config.identity().role() == ConfiguredRole.VOTER;
+        AgentRole role = switch (config.identity().role()) {
             case VOTER -> new VoterRole(vertx, config, metrics, this::exitRemoved, recovery);
             case AUTO -> new AutoRole(vertx, config, metrics);
             case CLIENT -> new ClientRole(vertx, config);
@@ -267,7 +267,7 @@ public final class Agent {
      */
     public static int run(AgentConfig config) {
         HostResolver.shortenJvmCache();
-        config.warnings().forEach(log::warn);
+        config.log().warnings().forEach(log::warn);
         AtomicBoolean failed = new AtomicBoolean();
         try {
             Agent agent = new Agent(LostDisk.check(ClusterDiscovery.complete(config)));
@@ -332,7 +332,7 @@ public final class Agent {
                 new GatewayRoutes(created.role().backend(), config.limits().maxRequestBytes(), calls, connections);
         new LimitMetrics(metrics).gateway(gateway);
         DiagnosticsRoutes diagnostics =
-                new DiagnosticsRoutes(created.role().backend(), config::flags, ProcessLog::recentLines);
+                new DiagnosticsRoutes(created.role().backend(), config.log()::flags, ProcessLog::recentLines);
         // A router has mutable state, so each event loop has its own.
         ThreadLocal<Router> routers = ThreadLocal.withInitial(() -> router(created, gateway, diagnostics));
         httpHandler = request -> routers.get().handle(request);
@@ -347,7 +347,7 @@ public final class Agent {
         created.role().followAddress(address -> addressChanged(discovery, address));
         outageTimer =
                 OutageWatch.start(vertx, created.role(), discovery.registry().table());
-        if (config.role() == ConfiguredRole.VOTER) {
+        if (config.identity().role() == ConfiguredRole.VOTER) {
             IdleCheck.start(vertx); // the heap of other agents hardly grows
         }
         serving = true;

@@ -96,7 +96,7 @@ public final class AgentFleet {
         Metrics metrics = new Metrics();
         AgentRole role = new ClientRole(vertx, config);
         StatusProbes probes = new StatusProbes(vertx, ClientOptions.DEFAULT, null);
-        DnsServer dns = new DnsServer(config.dns(), metrics);
+        DnsServer dns = new DnsServer(config.discovery().dns(), metrics);
         Discovery discovery = new Discovery(vertx, config, metrics, dns, List.of(), role, probes);
         role.start();
         discovery.start();

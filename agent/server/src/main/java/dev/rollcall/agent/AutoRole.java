@@ -95,7 +95,7 @@ final class AutoRole implements AgentRole {
 
     /** The agents in {@code --join} except for this one, which must not forward calls to itself. All can have the same flag. */
     static List<Endpoint> others(AgentConfig config) {
-        List<Endpoint> all = config.join().stream().map(Endpoint::parse).toList();
+        List<Endpoint> all = config.cluster().join().stream().map(Endpoint::parse).toList();
         List<Endpoint> others =
                 all.stream().filter(each -> !isOwn(config.listen(), each)).toList();
         return others.isEmpty() ? all : others;
@@ -201,7 +201,7 @@ final class AutoRole implements AgentRole {
         VoterRole running = member;
         if (running != null && removed != null) {
             leave(running);
-        } else if (running == null && DataDirectory.isUsed(config.dataDir())) {
+        } else if (running == null && DataDirectory.isUsed(config.storage().dataDir())) {
             restart();
         } else {
             offer(running);
@@ -239,8 +239,8 @@ final class AutoRole implements AgentRole {
     }
 
     private void setFilesAside() {
-        DataDirectory.setAside(config.dataDir());
-        log.info("the files of the removed member are in {}/removed and can be deleted", config.dataDir());
+        DataDirectory.setAside(config.storage().dataDir());
+        log.info("the files of the removed member are in {}/removed and can be deleted", config.storage().dataDir());
     }
 
     /** Keeps the offer of this agent up to date, and accepts when the leader has added it. */
@@ -250,7 +250,7 @@ final class AutoRole implements AgentRole {
             long id = running.member().info().memberId();
             MemberRow self = running.member().state().members().get(id);
             if (self != null) {
-                publish(new AgentOffer(config.name(), self.peerUrls(), zone(), id));
+                publish(new AgentOffer(config.identity().name(), self.peerUrls(), zone(), id));
             }
             return;
         }
@@ -263,10 +263,10 @@ final class AutoRole implements AgentRole {
         boolean added =
                 members.stream().anyMatch(row -> row.getName().isEmpty() && HttpUrl.same(row.getPeerURLsList(), texts));
         if (added) {
-            DataDirectory.setAside(config.dataDir()); // completes an interrupted call
-            start(config.withCluster(config.cluster().joining(urls, initialCluster(texts))));
+            DataDirectory.setAside(config.storage().dataDir()); // completes an interrupted call
+            start(config.withBootstrap(config.cluster().bootstrap().joining(urls, initialCluster(texts))));
         } else {
-            publish(new AgentOffer(config.name(), texts, zone(), 0));
+            publish(new AgentOffer(config.identity().name(), texts, zone(), 0));
         }
     }
 
@@ -275,7 +275,7 @@ final class AutoRole implements AgentRole {
         Map<String, List<HttpUrl>> cluster = new LinkedHashMap<>();
         for (Member row : members) {
             String name = HttpUrl.same(row.getPeerURLsList(), own)
-                    ? config.name()
+                    ? config.identity().name()
                     : row.getName().isEmpty() ? Long.toHexString(row.getID()) : row.getName();
             cluster.put(name, row.getPeerURLsList().stream().map(HttpUrl::of).toList());
         }
@@ -304,7 +304,7 @@ final class AutoRole implements AgentRole {
 
     /** The URLs at which other members would reach this agent; empty while its address is unknown. */
     private List<HttpUrl> peerUrls() {
-        List<HttpUrl> given = config.cluster().initialAdvertisePeerUrls();
+        List<HttpUrl> given = config.cluster().bootstrap().initialAdvertisePeerUrls();
         if (!given.isEmpty()) {
             return given;
         }

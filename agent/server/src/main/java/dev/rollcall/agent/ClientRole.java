@@ -23,7 +23,7 @@ final class ClientRole implements AgentRole {
     private final LongPredicate isSelf;
 
     ClientRole(Vertx vertx, AgentConfig config) {
-        this(vertx, config, config.join().stream().map(Endpoint::parse).toList(), id -> false);
+        this(vertx, config, config.cluster().join().stream().map(Endpoint::parse).toList(), id -> false);
     }
 
     /**

@@ -44,7 +44,7 @@ final class ClusterDiscovery {
         this.config = config;
         this.client = client;
         this.prefix = "/_etcd/registry/" + service.token() + "/";
-        List<String> urls = config.cluster().initialAdvertisePeerUrls().stream()
+        List<String> urls = config.cluster().bootstrap().initialAdvertisePeerUrls().stream()
                 .map(HttpUrl::toString)
                 .toList();
         this.ownKey = prefix + "members/" + Long.toHexString(ClusterIdentity.memberId(urls, service.token()));
@@ -56,7 +56,7 @@ final class ClusterDiscovery {
      * @throws StartException if the token is unknown or the cluster has enough other members
      */
     static AgentConfig complete(AgentConfig config) {
-        AgentConfig.DiscoveryService service = config.cluster().discovery();
+        AgentConfig.DiscoveryService service = config.cluster().bootstrap().discovery();
         if (service == null) {
             return config;
         }
@@ -72,7 +72,7 @@ final class ClusterDiscovery {
                     vertx, user == null ? upstream : new AuthenticatedBackend(upstream, user.user(), user.password()));
             Map<String, List<HttpUrl>> members = new ClusterDiscovery(config, service, client).await();
             log.info("found the members of the cluster: {}", members);
-            return config.withCluster(config.cluster().creating(members));
+            return config.withBootstrap(config.cluster().bootstrap().creating(members));
         } finally {
             vertx.close();
         }
@@ -105,8 +105,8 @@ final class ClusterDiscovery {
         List<KeyValue> members = members();
         if (members.stream().noneMatch(this::isOwn)) {
             requireSpace(members);
-            List<String> urls = config.cluster().initialAdvertisePeerUrls().stream()
-                    .map(url -> config.name() + "=" + url)
+            List<String> urls = config.cluster().bootstrap().initialAdvertisePeerUrls().stream()
+                    .map(url -> config.identity().name() + "=" + url)
                     .toList();
             get(client.put(ownKey, String.join(",", urls)));
             members = members();

@@ -66,7 +66,7 @@ final class Discovery {
         this.config = config;
         this.dns = dns;
         this.ownAddresses = ownAddresses;
-        boolean voter = config.role() == ConfiguredRole.VOTER;
+        boolean voter = config.identity().role() == ConfiguredRole.VOTER;
         Backend own = role.backendAs(config.auth().agent());
         Backend ofQueries = role.backendAs(config.auth().reader());
         EtcdClient queries = new EtcdClient(vertx, ofQueries);
@@ -78,13 +78,13 @@ final class Discovery {
                 registry.table(),
                 config.discovery().catalog(),
                 HeapShares.ofThisProcess().catalogBytes() / Catalog.INSTANCE_BYTES);
-        this.history = new History(vertx, store, config.agentId(), voter, registry.table());
+        this.history = new History(vertx, store, config.identity().agentId(), voter, registry.table());
         BlockingQueryLimit blockingQueries = new BlockingQueryLimit(BlockingQueryLimit.MAX);
         this.consulKeys = new KvRoutes(
                 vertx,
                 role.backend(),
                 ofQueries,
-                config.agentId(),
+                config.identity().agentId(),
                 config.discovery().datacenter(),
                 blockingQueries);
         DiscoveryRoutes lists = new DiscoveryRoutes(registry, catalog, dns.serve(registry.table()), view(config, role));
@@ -93,7 +93,7 @@ final class Discovery {
                 registry,
                 catalog,
                 new AgentInfo(
-                        config.agentId(),
+                        config.identity().agentId(),
                         config.discovery().datacenter(),
                         voter,
                         () -> hostAddress,
@@ -114,11 +114,11 @@ final class Discovery {
                 vertx,
                 store,
                 HostResolver.ofChecks(vertx, checks(config) + RUNTIME_CHECKS)::resolve,
-                new AgentIdentity(config.agentId(), System.currentTimeMillis()),
+                new AgentIdentity(config.identity().agentId(), System.currentTimeMillis()),
                 new LocalServicesOptions(
                         config.discovery().services(),
                         config.discovery().drainDelay(),
-                        config.dataDir().resolve(SAVED_SERVICES),
+                        config.storage().dataDir().resolve(SAVED_SERVICES),
                         config.discovery().scriptChecks()),
                 config.discovery().protection()
                         ? EndpointTable.withProtection(vertx, lookups, HostResolver.ofSuspects(vertx)::resolve)
@@ -129,12 +129,12 @@ final class Discovery {
         return new AgentView() {
             @Override
             public String id() {
-                return config.agentId();
+                return config.identity().agentId();
             }
 
             @Override
             public String role() {
-                return config.role().name().toLowerCase(Locale.ROOT);
+                return config.identity().role().name().toLowerCase(Locale.ROOT);
             }
 
             @Override

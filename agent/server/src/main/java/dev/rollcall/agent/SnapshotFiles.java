@@ -159,8 +159,8 @@ final class SnapshotFiles {
             throw new UsageException(e.line());
         }
         RestoredCluster cluster = RestoredCluster.of(config, snapshot.hash());
-        StateMeta restored = snapshot.restore(config.dataDir(), cluster.identity(), cluster.members());
-        return "created " + config.dataDir() + " for member "
+        StateMeta restored = snapshot.restore(config.storage().dataDir(), cluster.identity(), cluster.members());
+        return "created " + config.storage().dataDir() + " for member "
                 + Long.toHexString(cluster.identity().memberId()) + " of the new cluster "
                 + Long.toHexString(cluster.identity().clusterId()) + " at revision " + restored.revision();
     }

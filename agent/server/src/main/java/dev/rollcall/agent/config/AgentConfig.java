@@ -14,53 +14,30 @@ import org.jspecify.annotations.Nullable;
 /**
  * The complete, validated and immutable configuration of an agent.
  *
- * @param role voter, client or automatic
- * @param name member name; {@code default} if not set, as in etcd
- * @param agentId ID that this agent writes into its registrations: the member name if set, else the host name
- * @param hostName name of this machine
- * @param dataDir directory of the store, and of the services that registered themselves; a client creates it for those
+ * @param identity role and names
+ * @param storage data directory, snapshots and compaction
  * @param listen addresses of the client port and other listeners
  * @param tls certificates
- * @param dns settings of the DNS server
- * @param cluster cluster settings of a member; a client has the defaults and does not use them
+ * @param cluster how the agent finds its cluster, and the settings of a member
  * @param limits request, connection and storage limits
- * @param snapshots log retention and snapshot transfer rate
- * @param autoCompaction automatic compaction of old revisions
- * @param join {@code host:port} or https URLs of the members that an agent without a store connects to; empty on a voter
- * @param discovery registered services and queries
+ * @param discovery registered services, queries and DNS
  * @param auth authentication of clients
- * @param log destinations and format of the log
- * @param warnings configuration warnings to log at startup, one line each
- * @param flags the flags that were set, one line each, without secrets
+ * @param log destinations and format of the log, and what is logged at startup
  */
 public record AgentConfig(
-        ConfiguredRole role,
-        String name,
-        String agentId,
-        String hostName,
-        Path dataDir,
+        Identity identity,
+        Storage storage,
         Listen listen,
         Tls tls,
-        Dns dns,
         Cluster cluster,
         Limits limits,
-        Snapshots snapshots,
-        AutoCompaction autoCompaction,
-        List<String> join,
         Discovery discovery,
         Auth auth,
-        Log log,
-        List<String> warnings,
-        String flags) {
+        Log log) {
 
-    public AgentConfig {
-        join = List.copyOf(join);
-        warnings = List.copyOf(warnings);
-    }
-
-    /** The same configuration with other cluster settings. */
-    public AgentConfig withCluster(Cluster other) {
-        return with(role, other, join);
+    /** The same configuration with other settings for the first start of a member. */
+    public AgentConfig withBootstrap(Bootstrap bootstrap) {
+        return with(identity, cluster.with(cluster.join(), bootstrap));
     }
 
     /**
@@ -69,30 +46,34 @@ public record AgentConfig(
      * @param endpoints client URLs of members
      */
     public AgentConfig joining(List<String> endpoints) {
-        return with(ConfiguredRole.AUTO, cluster.joining(cluster.initialAdvertisePeerUrls(), Map.of()), endpoints);
+        Bootstrap bootstrap = cluster.bootstrap();
+        return with(
+                new Identity(ConfiguredRole.AUTO, identity.name(), identity.agentId(), identity.hostName()),
+                cluster.with(endpoints, bootstrap.joining(bootstrap.initialAdvertisePeerUrls(), Map.of())));
     }
 
-    private AgentConfig with(ConfiguredRole otherRole, Cluster otherCluster, List<String> endpoints) {
-        return new AgentConfig(
-                otherRole,
-                name,
-                agentId,
-                hostName,
-                dataDir,
-                listen,
-                tls,
-                dns,
-                otherCluster,
-                limits,
-                snapshots,
-                autoCompaction,
-                endpoints,
-                discovery,
-                auth,
-                log,
-                warnings,
-                flags);
+    private AgentConfig with(Identity otherIdentity, Cluster otherCluster) {
+        return new AgentConfig(otherIdentity, storage, listen, tls, otherCluster, limits, discovery, auth, log);
     }
+
+    /**
+     * Role and names of an agent.
+     *
+     * @param role voter, client or automatic
+     * @param name member name; {@code default} if not set, as in etcd
+     * @param agentId ID that this agent writes into its registrations: the member name if set, else the host name
+     * @param hostName name of this machine
+     */
+    public record Identity(ConfiguredRole role, String name, String agentId, String hostName) {}
+
+    /**
+     * Settings of the data on disk.
+     *
+     * @param dataDir directory of the store, and of the services that registered themselves; a client creates it for those
+     * @param snapshots log retention and snapshot transfer rate
+     * @param autoCompaction automatic compaction of old revisions
+     */
+    public record Storage(Path dataDir, Snapshots snapshots, AutoCompaction autoCompaction) {}
 
     /**
      * Listeners and host names.
@@ -158,6 +139,7 @@ public record AgentConfig(
      * @param datacenter name of the datacenter in responses of the Consul API
      * @param protection whether endpoint lists are protected against mass loss
      * @param scriptChecks whether services that register themselves may have command checks
+     * @param dns settings of the DNS server
      */
     public record Discovery(
             List<ServiceDefinition> services,
@@ -165,7 +147,7 @@ public record AgentConfig(
             boolean catalog,
             String datacenter,
             boolean protection,
-            boolean scriptChecks) {
+            boolean scriptChecks, Dns dns) {
         public Discovery {
             services = List.copyOf(services);
         }
@@ -218,9 +200,12 @@ public record AgentConfig(
      * @param outputs destinations: {@code stderr}, {@code stdout} and files
      * @param format format of log lines
      * @param level minimum level of log lines
+     * @param warnings configuration warnings to log at startup, one line each
+     * @param flags the flags that were set, one line each, without secrets
      */
-    public record Log(List<String> outputs, LogFormat format, LogLevel level) {
+    public record Log(List<String> outputs, LogFormat format, LogLevel level, List<String> warnings, String flags) {
         public Log {
+            warnings = List.copyOf(warnings);
             outputs = List.copyOf(outputs);
         }
     }
@@ -241,9 +226,35 @@ public record AgentConfig(
     }
 
     /**
-     * Cluster settings of a voter.
+     * Cluster settings. A client agent uses only {@code join}; the others have their defaults.
      *
+     * @param join {@code host:port} or https URLs of the members that an agent without a store connects to; empty on a voter
      * @param listenPeerUrls addresses that the peer port listens on; empty for this member's peer URLs in the cluster
+     * @param bootstrap how the member creates or joins its cluster
+     * @param strictReconfigCheck reject membership changes that would cost the cluster its quorum
+     * @param voters how the leader replaces voters
+     * @param timing heartbeat interval and election timeout
+     */
+    public record Cluster(
+            List<String> join,
+            List<HttpUrl> listenPeerUrls,
+            Bootstrap bootstrap,
+            boolean strictReconfigCheck,
+            Voters voters,
+            Timing timing) {
+        public Cluster {
+            join = List.copyOf(join);
+        }
+
+        /** The same settings with another way to find the cluster. */
+        public Cluster with(List<String> endpoints, Bootstrap other) {
+            return new Cluster(endpoints, listenPeerUrls, other, strictReconfigCheck, voters, timing);
+        }
+    }
+
+    /**
+     * How a member creates or joins its cluster.
+     *
      * @param initialAdvertisePeerUrls peer URLs of this member, used at the first start only
      * @param initialCluster peer URLs by member name, in the order given; used at the first start only, and empty at a later
      *     start that omits the flag
@@ -251,43 +262,22 @@ public record AgentConfig(
      * @param token distinguishes clusters that have the same URLs
      * @param discovery where a new cluster finds its members; null if {@code initialCluster} has them
      * @param forceNewCluster turn this member into a single-member cluster after a permanent loss of quorum
-     * @param strictReconfigCheck reject membership changes that would cost the cluster its quorum
-     * @param voters how the leader replaces voters
-     * @param timing heartbeat interval and election timeout
      */
-    public record Cluster(
-            List<HttpUrl> listenPeerUrls,
+    public record Bootstrap(
             List<HttpUrl> initialAdvertisePeerUrls,
             Map<String, List<HttpUrl>> initialCluster,
             boolean existing,
             String token,
             @Nullable DiscoveryService discovery,
-            boolean forceNewCluster,
-            boolean strictReconfigCheck,
-            Voters voters,
-            Timing timing) {
+            boolean forceNewCluster) {
         /** The same settings for a new member of a running cluster. */
-        public Cluster joining(List<HttpUrl> peerUrls, Map<String, List<HttpUrl>> members) {
-            return with(peerUrls, members, true);
+        public Bootstrap joining(List<HttpUrl> peerUrls, Map<String, List<HttpUrl>> members) {
+            return new Bootstrap(peerUrls, Map.copyOf(members), true, token, null, false);
         }
 
         /** The same settings for a new cluster with these members. */
-        public Cluster creating(Map<String, List<HttpUrl>> members) {
-            return with(initialAdvertisePeerUrls, members, false);
-        }
-
-        private Cluster with(List<HttpUrl> peerUrls, Map<String, List<HttpUrl>> members, boolean join) {
-            return new Cluster(
-                    listenPeerUrls,
-                    peerUrls,
-                    Map.copyOf(members),
-                    join,
-                    token,
-                    null,
-                    false,
-                    strictReconfigCheck,
-                    voters,
-                    timing);
+        public Bootstrap creating(Map<String, List<HttpUrl>> members) {
+            return new Bootstrap(initialAdvertisePeerUrls, Map.copyOf(members), false, token, null, false);
         }
     }
 

@@ -37,8 +37,10 @@ final class ClusterFlags {
 
     private final Settings settings;
     private final String name;
+    private final List<String> join;
 
-    private ClusterFlags(Settings settings, String name) {
+    private ClusterFlags(Settings settings, String name, List<String> join) {
+this.join = join;
         this.settings = settings;
         this.name = name;
     }
@@ -49,9 +51,9 @@ final class ClusterFlags {
      * @param warnings receives the warnings to log at startup
      */
     static AgentConfig.Cluster read(
-            Settings settings, String name, ConfiguredRole role, Path dataDir, List<String> warnings)
+            Settings settings, String name, ConfiguredRole role, List<String> join, Path dataDir, List<String> warnings)
             throws ConfigException {
-        ClusterFlags flags = new ClusterFlags(settings, name);
+        ClusterFlags flags = new ClusterFlags(settings, name, join);
         if (role == ConfiguredRole.AUTO) {
             return flags.joining();
         }
@@ -80,7 +82,8 @@ final class ClusterFlags {
             }
         }
         List<HttpUrl> own = Values.read(settings.get(Flag.INITIAL_ADVERTISE_PEER_URLS), List.of(), Values::urls);
-        return cluster(false).joining(own, Map.of());
+        AgentConfig.Cluster cluster = cluster(false);
+return cluster.with(join, cluster.bootstrap().joining(own, Map.of()));
     }
 
     /** Whether the data directory has no store yet. Otherwise the store has the peer URLs, and not the flags. */
@@ -115,17 +118,7 @@ final class ClusterFlags {
         String token = discovery == null
                 ? Values.read(settings.get(Flag.INITIAL_CLUSTER_TOKEN), "etcd-cluster", text -> text)
                 : discovery.token();
-        return new AgentConfig.Cluster(
-                listen,
-                advertise,
-                Collections.unmodifiableMap(members),
-                existing,
-                token,
-                discovery,
-                Values.read(settings.get(Flag.FORCE_NEW_CLUSTER), false, Values::goBool),
-                Values.read(settings.get(Flag.STRICT_RECONFIG_CHECK), true, Values::goBool),
-                voters(),
-                new AgentConfig.Timing(heartbeatMs, electionMs));
+        return new AgentConfig.Cluster(join, listen, new AgentConfig.Bootstrap(advertise, Collections.unmodifiableMap(members), existing, token, discovery, Values.read(settings.get(Flag.FORCE_NEW_CLUSTER), false, Values::goBool)), Values.read(settings.get(Flag.STRICT_RECONFIG_CHECK), true, Values::goBool), voters(), new AgentConfig.Timing(heartbeatMs, electionMs));
     }
 
     /** Whether the operator decides which members the cluster has. */

@@ -92,7 +92,6 @@ final class TlsFlags {
      * @param name of the member
      * @param role of the agent; the peer URLs of {@link ConfiguredRole#AUTO} are not known yet
      * @param firstStart whether the cluster flags apply
-     * @param join members that a client agent connects to; empty on a voter
      * @param warnings receives the warnings to log at startup
      */
     static AgentConfig.Tls read(
@@ -102,10 +101,10 @@ final class TlsFlags {
             boolean firstStart,
             AgentConfig.Listen listen,
             AgentConfig.Cluster cluster,
-            List<String> join,
             List<String> warnings)
             throws ConfigException {
         TlsFlags flags = new TlsFlags(settings, warnings);
+        List<String> join = cluster.join();
         List<HttpUrl> clientUrls = Stream.of(listen.clientUrls(), listen.httpUrls(), listen.metricsUrls())
                 .flatMap(List::stream)
                 .toList();
@@ -150,7 +149,7 @@ final class TlsFlags {
             throws ConfigException {
         List<HttpUrl> urls = new ArrayList<>(cluster.listenPeerUrls());
         if (firstStart) {
-            urls.addAll(cluster.initialCluster().getOrDefault(name, List.of()));
+            urls.addAll(cluster.bootstrap().initialCluster().getOrDefault(name, List.of()));
             warnOfPlainText(PEER_PORT, urls.stream());
         }
         TlsSettings.KeyFiles client = keyFiles(Flag.PEER_CLIENT_CERT_FILE, Flag.PEER_CLIENT_KEY_FILE);

@@ -35,12 +35,12 @@ public final class HostHeaderFilter implements Handler<RoutingContext> {
         HostHeaderFilter rule =
                 new HostHeaderFilter(config.listen().hostWhitelist().contains("*"));
         rule.names.add("localhost");
-        rule.names.add(normalized(config.hostName()));
-        rule.names.add(normalized(config.hostName().split("\\.", 2)[0]));
+        rule.names.add(normalized(config.identity().hostName()));
+        rule.names.add(normalized(config.identity().hostName().split("\\.", 2)[0]));
         for (HttpUrl url : config.listen().advertiseClientUrls()) {
             rule.names.add(normalized(url.host()));
         }
-        for (HttpUrl url : config.cluster().initialAdvertisePeerUrls()) {
+        for (HttpUrl url : config.cluster().bootstrap().initialAdvertisePeerUrls()) {
             rule.names.add(normalized(url.host()));
         }
         for (String host : config.listen().hostWhitelist()) {

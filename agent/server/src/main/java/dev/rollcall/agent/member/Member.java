@@ -142,7 +142,7 @@ public final class Member {
                 files::file,
                 state::applied,
                 MemberFiles.stateLimits(),
-                config.snapshots().bytesPerSecond());
+                config.storage().snapshots().bytesPerSecond());
         this.installer = new SnapshotInstaller(files, snapshots, flushed(), fatal);
         this.applyLoop = new ApplyLoop(
                 state, files.file(), installer, consensus, leases, responseMemory, this::membersChanged, events, fatal);
@@ -169,7 +169,7 @@ public final class Member {
         this.leadershipTransfer = new LeadershipTransfer(self, timeoutMs, consensus, state.members());
         this.autopilot = new Autopilot(vertx, config, consensus::status, state, proposals::changeMembers);
         this.publisher =
-                new MemberPublisher(vertx, config.name(), address, peers, self, state.members(), reads, proposals);
+                new MemberPublisher(vertx, config.identity().name(), address, peers, self, state.members(), reads, proposals);
         this.spaceAlarm = new NoSpaceAlarm(vertx, files.directory().space(), state.alarms(), self, proposals);
         ChangeChecks checks = new ChangeChecks(
                 self,
@@ -190,7 +190,7 @@ public final class Member {
                         leadershipTransfer,
                         heartbeats,
                         new LogTruncation(
-                                config.snapshots(),
+                                config.storage().snapshots(),
                                 files.log(),
                                 files::file,
                                 consensus::driver,

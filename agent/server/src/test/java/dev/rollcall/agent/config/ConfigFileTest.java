@@ -86,7 +86,7 @@ class ConfigFileTest {
                 tls-max-version: 'TLS1.3'
                 watch-progress-notify-interval: 5000000000
                 """, List.of(), Map.of());
-        assertEquals("other", config.cluster().token());
+        assertEquals("other", config.cluster().bootstrap().token());
         assertEquals(200, config.cluster().timing().heartbeatMs());
         assertEquals(2, config.listen().clientUrls().size());
         assertFalse(config.cluster().strictReconfigCheck());
@@ -127,12 +127,12 @@ class ConfigFileTest {
         Map<String, String> environment =
                 Map.of("ETCD_CONFIG_FILE", file.toString(), "ETCD_NAME", "b", "ETCD_ENABLE_PPROF", "1");
         AgentConfig config = load("max-txn-ops: 7\n", List.of("--initial-cluster-token=x"), environment);
-        assertEquals("default", config.name());
-        assertEquals("etcd-cluster", config.cluster().token());
+        assertEquals("default", config.identity().name());
+        assertEquals("etcd-cluster", config.cluster().bootstrap().token());
         assertEquals(7, config.limits().maxTxnOps());
         assertEquals(
                 List.of("ignored because of ETCD_CONFIG_FILE: ETCD_ENABLE_PPROF, ETCD_NAME, --initial-cluster-token"),
-                config.warnings());
+                config.log().warnings());
     }
 
     @Test

@@ -34,15 +34,15 @@ class ConfigLoaderTest {
     @Test
     void defaultsToSingleVoterWithEtcdDefaults() throws ConfigException {
         AgentConfig config = load("", HOST);
-        assertEquals(ConfiguredRole.VOTER, config.role());
-        assertEquals("default", config.name());
-        assertEquals("box-7", config.agentId());
-        assertEquals(Path.of("default.rollcall"), config.dataDir());
+        assertEquals(ConfiguredRole.VOTER, config.identity().role());
+        assertEquals("default", config.identity().name());
+        assertEquals("box-7", config.identity().agentId());
+        assertEquals(Path.of("default.rollcall"), config.storage().dataDir());
         assertEquals(List.of(new HttpUrl("localhost", 2379)), config.listen().clientUrls());
         assertEquals(config.listen().clientUrls(), config.listen().advertiseClientUrls());
         AgentConfig.Cluster cluster = config.cluster();
-        assertEquals(Map.of("default", List.of(new HttpUrl("localhost", 2380))), cluster.initialCluster());
-        assertEquals("etcd-cluster", cluster.token());
+        assertEquals(Map.of("default", List.of(new HttpUrl("localhost", 2380))), cluster.bootstrap().initialCluster());
+        assertEquals("etcd-cluster", cluster.bootstrap().token());
         assertEquals(100, cluster.timing().heartbeatMs());
         assertEquals(1_000, cluster.timing().electionMs());
         AgentConfig.Limits limits = config.limits();
@@ -51,51 +51,51 @@ class ConfigLoaderTest {
         assertEquals(2L << 30, limits.quotaBackendBytes());
         assertEquals(Duration.ofSeconds(7), limits.requestTimeout());
         assertEquals(Duration.ofMinutes(10), limits.watchProgressNotifyInterval());
-        assertEquals(new AutoCompaction(AutoCompaction.Mode.PERIODIC, Duration.ofHours(1), 0), config.autoCompaction());
+        assertEquals(new AutoCompaction(AutoCompaction.Mode.PERIODIC, Duration.ofHours(1), 0), config.storage().autoCompaction());
         assertEquals(Duration.ofSeconds(3), config.discovery().drainDelay());
         assertEquals(LogFormat.TEXT, config.log().format());
         assertEquals(LogLevel.INFO, config.log().level());
         assertEquals(Set.of(), config.listen().hostWhitelist());
         assertEquals(List.of(), config.discovery().services());
-        assertEquals(List.of(), config.warnings());
+        assertEquals(List.of(), config.log().warnings());
     }
 
     @Test
     void acceptsEtcdCommandLine() throws ConfigException {
         AgentConfig config = load(ETCD_FLAGS, HOST);
-        assertEquals("n1", config.name());
-        assertEquals("n1", config.agentId());
-        assertEquals(Path.of("/var/lib/etcd"), config.dataDir());
+        assertEquals("n1", config.identity().name());
+        assertEquals("n1", config.identity().agentId());
+        assertEquals(Path.of("/var/lib/etcd"), config.storage().dataDir());
         assertEquals(
                 List.of("n1", "n2"),
-                List.copyOf(config.cluster().initialCluster().keySet()));
-        assertEquals("tkn", config.cluster().token());
-        assertFalse(config.cluster().existing());
-        assertEquals(List.of(), config.warnings());
+                List.copyOf(config.cluster().bootstrap().initialCluster().keySet()));
+        assertEquals("tkn", config.cluster().bootstrap().token());
+        assertFalse(config.cluster().bootstrap().existing());
+        assertEquals(List.of(), config.log().warnings());
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"-name x", "--name x", "--name=x", "-name=x", "--name y --name x"})
     void acceptsAllFlagForms(String line) throws ConfigException {
-        assertEquals("x", load(line, HOST).name());
+        assertEquals("x", load(line, HOST).identity().name());
     }
 
     @Test
     void flagOverridesRollcallVariableOverridesEtcdVariable() throws ConfigException {
         Map<String, String> both = Map.of("ROLLCALL_NAME", "ours", "ETCD_NAME", "theirs");
-        assertEquals("flag", load("--name flag", both).name());
-        assertEquals("ours", load("", both).name());
-        assertEquals("theirs", load("", Map.of("ETCD_NAME", "theirs")).name());
+        assertEquals("flag", load("--name flag", both).identity().name());
+        assertEquals("ours", load("", both).identity().name());
+        assertEquals("theirs", load("", Map.of("ETCD_NAME", "theirs")).identity().name());
         assertEquals(
                 "theirs",
-                load("", Map.of("ETCD_NAME", "theirs", "ROLLCALL_NAME", "")).agentId());
+                load("", Map.of("ETCD_NAME", "theirs", "ROLLCALL_NAME", "")).identity().agentId());
     }
 
     @Test
     void readsEtcdVariablesOnlyForEtcdFlags() throws ConfigException {
         assertEquals(
                 ConfiguredRole.VOTER,
-                load("", Map.of("ETCD_JOIN", "a:1", "ETCD_APP_NAME", "x")).role());
+                load("", Map.of("ETCD_JOIN", "a:1", "ETCD_APP_NAME", "x")).identity().role());
     }
 
     /** The same flags for which etcd v3.7 accepts an empty value. */
@@ -236,23 +236,23 @@ class ConfigLoaderTest {
                 "--client-cert-auth=false --auto-tls=f --cert-file= --auth-token simple --pre-vote --logger zap"
                         + " --strict-reconfig-check=true --log-outputs stderr --metrics basic",
                 HOST);
-        assertEquals(List.of(), config.warnings());
+        assertEquals(List.of(), config.log().warnings());
     }
 
     @Test
     void warnsAboutIgnoredEtcdFlags() throws ConfigException {
         AgentConfig config = load("--experimental-memory-mlock --enable-pprof --name x", Map.of("ETCD_MAX_WALS", "7"));
-        assertEquals("x", config.name());
+        assertEquals("x", config.identity().name());
         assertEquals(
                 List.of("ignored etcd flags that have no effect in Rollcall:"
                         + " --experimental-memory-mlock, --enable-pprof, ETCD_MAX_WALS"),
-                config.warnings());
+                config.log().warnings());
     }
 
     @Test
     void booleanFlagTakesValueOnlyWithEquals() throws ConfigException {
         AgentConfig config = load("--force-new-cluster --strict-reconfig-check=F --name x", HOST);
-        assertTrue(config.cluster().forceNewCluster());
+        assertTrue(config.cluster().bootstrap().forceNewCluster());
         assertFalse(config.cluster().strictReconfigCheck());
         assertTrue(load("", HOST).cluster().strictReconfigCheck());
         assertEquals(
@@ -281,7 +281,7 @@ class ConfigLoaderTest {
                 List.of(new UnixSocketUrl("/run/s", false)), config.listen().clientSockets());
         assertEquals(List.of(new HttpUrl("a", 1)), config.listen().clientUrls());
         assertEquals(List.of(), config.listen().advertiseClientUrls());
-        assertEquals(1, config.warnings().size());
+        assertEquals(1, config.log().warnings().size());
         AgentConfig alone = load("--listen-client-urls unix://s", HOST);
         assertEquals(List.of(new UnixSocketUrl("s", false)), alone.listen().clientSockets());
         assertEquals(List.of(), alone.listen().clientUrls());
@@ -291,19 +291,19 @@ class ConfigLoaderTest {
     void clientIgnoresStoreVariables() throws ConfigException {
         AgentConfig config = load(
                 "--join n1:2379,http://n2:2379,n1:2379", Map.of("ETCD_QUOTA_BACKEND_BYTES", "1", "HOSTNAME", "pod-3"));
-        assertEquals(ConfiguredRole.CLIENT, config.role());
-        assertEquals(List.of("n1:2379", "n2:2379"), config.join());
-        assertEquals("pod-3", config.agentId());
-        assertEquals(List.of("ETCD_QUOTA_BACKEND_BYTES is ignored: a client agent has no store"), config.warnings());
+        assertEquals(ConfiguredRole.CLIENT, config.identity().role());
+        assertEquals(List.of("n1:2379", "n2:2379"), config.cluster().join());
+        assertEquals("pod-3", config.identity().agentId());
+        assertEquals(List.of("ETCD_QUOTA_BACKEND_BYTES is ignored: a client agent has no store"), config.log().warnings());
     }
 
     @Test
     void autoRoleOnlyJoinsClusters() throws ConfigException {
         String auto = "--role auto --join n1:2379 --data-dir d";
         AgentConfig config = load(auto, Map.of("HOSTNAME", "pod-3"));
-        assertEquals("pod-3", config.name());
-        assertTrue(config.cluster().existing());
-        assertEquals(List.of(), config.cluster().initialAdvertisePeerUrls());
+        assertEquals("pod-3", config.identity().name());
+        assertTrue(config.cluster().bootstrap().existing());
+        assertEquals(List.of(), config.cluster().bootstrap().initialAdvertisePeerUrls());
         assertTrue(refused(auto + " --initial-cluster n1=http://a:1", HOST).contains("contradicts --role auto"));
         assertTrue(refused("--role auto --join n1:2379", HOST).contains("add --data-dir"));
         assertTrue(refused("--role auto --data-dir d", HOST).contains("add --join"));
@@ -357,7 +357,7 @@ class ConfigLoaderTest {
     @Test
     void clientOnWildcardAddressAdvertisesNoUrl() throws ConfigException {
         AgentConfig config = load("--join [::1]:2379 --listen-client-urls http://0.0.0.0:2379", HOST);
-        assertEquals(List.of("[::1]:2379"), config.join());
+        assertEquals(List.of("[::1]:2379"), config.cluster().join());
         assertEquals(List.of(), config.listen().advertiseClientUrls());
     }
 
@@ -366,7 +366,7 @@ class ConfigLoaderTest {
         AgentConfig config = load("--name b --initial-cluster a=http://a:1,b=http://b:1,b=http://b:2", HOST);
         assertEquals(
                 List.of(new HttpUrl("b", 1), new HttpUrl("b", 2)),
-                config.cluster().initialAdvertisePeerUrls());
+                config.cluster().bootstrap().initialAdvertisePeerUrls());
     }
 
     @Test
@@ -377,12 +377,12 @@ class ConfigLoaderTest {
                 List.of("ignored because " + dir
                         + " already contains a store: --initial-cluster; use another --data-dir to start a new"
                         + " cluster"),
-                config.warnings());
+                config.log().warnings());
         assertEquals(
                 Map.of(),
                 load("--data-dir " + dir + " --initial-cluster=", HOST)
                         .cluster()
-                        .initialCluster());
+                        .bootstrap().initialCluster());
     }
 
     @Test
@@ -396,7 +396,7 @@ class ConfigLoaderTest {
         assertEquals(Duration.ofSeconds(9), config.limits().requestTimeout());
         assertEquals(Long.MAX_VALUE, config.limits().quotaBackendBytes());
         assertEquals(Integer.MAX_VALUE, config.limits().maxConcurrentStreams());
-        assertEquals(Duration.ofHours(2), config.autoCompaction().retention());
+        assertEquals(Duration.ofHours(2), config.storage().autoCompaction().retention());
         assertEquals(LogFormat.TEXT, config.log().format());
         assertEquals(LogLevel.ERROR, config.log().level());
         assertEquals(Duration.ofSeconds(90), config.discovery().drainDelay());
@@ -408,13 +408,13 @@ class ConfigLoaderTest {
         assertEquals(
                 new AutoCompaction(AutoCompaction.Mode.REVISION, Duration.ZERO, 500),
                 load("--auto-compaction-mode revision --auto-compaction-retention 500", HOST)
-                        .autoCompaction());
+                        .storage().autoCompaction());
         assertEquals(
                 AutoCompaction.Mode.OFF,
-                load("--auto-compaction-retention 0", HOST).autoCompaction().mode());
+                load("--auto-compaction-retention 0", HOST).storage().autoCompaction().mode());
         assertEquals(
                 Duration.ofMinutes(5),
-                load("--auto-compaction-retention 5m", HOST).autoCompaction().retention());
+                load("--auto-compaction-retention 5m", HOST).storage().autoCompaction().retention());
     }
 
     @Test
@@ -444,6 +444,6 @@ class ConfigLoaderTest {
                 config.listen().advertiseClientUrls().stream()
                         .map(HttpUrl::toString)
                         .toList());
-        assertEquals(2, config.warnings().size());
+        assertEquals(2, config.log().warnings().size());
     }
 }

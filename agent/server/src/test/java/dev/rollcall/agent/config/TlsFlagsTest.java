@@ -81,7 +81,7 @@ class TlsFlagsTest {
     @Test
     void clientAgentNeedsOnlyTheCaOfTheMembers() throws ConfigException {
         AgentConfig config = load("--join https://a:1,b:2 --join-ca-file DIR/ca.crt");
-        assertEquals(List.of("https://a:1", "b:2"), config.join());
+        assertEquals(List.of("https://a:1", "b:2"), config.cluster().join());
         assertNotNull(config.tls().members());
         assertNull(config.tls().clients());
         assertNull(load("--join a:1").tls().members());
@@ -128,7 +128,7 @@ class TlsFlagsTest {
         assertTrue(Objects.requireNonNull(agent.tls().members()).daysUntilExpiry() > 0, "presents a certificate");
         AgentConfig open = load("--certs-dir DIR --join https://a:1 --listen-client-urls http://localhost:2379");
         assertNull(open.tls().clients());
-        assertEquals(List.of(), open.warnings(), "processes on the same host need no certificate");
+        assertEquals(List.of(), open.log().warnings(), "processes on the same host need no certificate");
     }
 
     @Test
@@ -138,11 +138,11 @@ class TlsFlagsTest {
                 List.of("http://a:1" + warning, "http://a:3" + warning),
                 load(CLIENT.replace("https://a:1", "https://a:1,http://a:1")
                                 + " --trusted-ca-file DIR/ca.crt --listen-client-http-urls http://a:3")
-                        .warnings());
-        assertEquals(List.of(), load(CLIENT + " --trusted-ca-file DIR/ca.crt").warnings());
+                        .log().warnings());
+        assertEquals(List.of(), load(CLIENT + " --trusted-ca-file DIR/ca.crt").log().warnings());
         assertEquals(
                 List.of("http://a:2" + warning),
-                load("--certs-dir DIR --initial-cluster default=http://a:2").warnings());
+                load("--certs-dir DIR --initial-cluster default=http://a:2").log().warnings());
     }
 
     @ParameterizedTest

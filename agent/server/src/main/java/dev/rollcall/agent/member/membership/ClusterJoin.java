@@ -41,9 +41,9 @@ final class ClusterJoin {
     private final List<HttpUrl> others = new ArrayList<>();
 
     ClusterJoin(AgentConfig config) {
-        this.name = config.name();
+        this.name = config.identity().name();
         this.tls = new PeerTls(config.tls().peers(), config.tls().peerAddresses());
-        config.cluster().initialCluster().forEach((member, urls) -> {
+        config.cluster().bootstrap().initialCluster().forEach((member, urls) -> {
             initialCluster.put(member, sorted(urls));
             if (!member.equals(name)) {
                 urls.forEach(url -> others.add(url));

@@ -59,7 +59,7 @@ final class ForceNewCluster {
     static void applyFlag(AgentConfig config, DataDirectory directory, SqliteLog files, long self) {
         Path marker = directory.path().resolve(MARKER);
         try {
-            if (!config.cluster().forceNewCluster()) {
+            if (!config.cluster().bootstrap().forceNewCluster()) {
                 Files.deleteIfExists(marker);
             } else if (Files.exists(marker)) {
                 log.warn("--force-new-cluster: already applied at an earlier start, ignored; remove the flag");

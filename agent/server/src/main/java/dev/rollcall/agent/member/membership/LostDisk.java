@@ -25,9 +25,9 @@ public final class LostDisk {
 
     /** Whether the cluster may replace this member: {@code --voters} is set, and {@code --initial-cluster} names others. */
     public static boolean isReplaceable(AgentConfig config) {
-        return config.role() == ConfiguredRole.VOTER
+        return config.identity().role() == ConfiguredRole.VOTER
                 && config.cluster().voters().count() > 0
-                && config.cluster().initialCluster().size() > 1;
+                && config.cluster().bootstrap().initialCluster().size() > 1;
     }
 
     /**
@@ -35,13 +35,13 @@ public final class LostDisk {
      * one has run before with another directory, or was removed. Blocks for some seconds if no member responds.
      */
     public static AgentConfig check(AgentConfig config) {
-        if (!isReplaceable(config) || DataDirectory.isUsed(config.dataDir())) {
+        if (!isReplaceable(config) || DataDirectory.isUsed(config.storage().dataDir())) {
             return config;
         }
         PeerTls tls = new PeerTls(config.tls().peers(), config.tls().peerAddresses());
         for (Map.Entry<String, List<HttpUrl>> member :
-                config.cluster().initialCluster().entrySet()) {
-            if (member.getKey().equals(config.name())) {
+                config.cluster().bootstrap().initialCluster().entrySet()) {
+            if (member.getKey().equals(config.identity().name())) {
                 continue;
             }
             for (HttpUrl url : member.getValue()) {
@@ -54,7 +54,7 @@ public final class LostDisk {
                     if (!endpoints.isEmpty()) {
                         log.warn(
                                 "{} has no data, but its cluster is running: joining as a new member, through {}",
-                                config.name(),
+                                config.identity().name(),
                                 endpoints);
                         return config.joining(endpoints);
                     }
@@ -69,11 +69,11 @@ public final class LostDisk {
     /** Moves the files of a removed member away, so that the next start joins the cluster as a new one. */
     public static void prepareRejoin(AgentConfig config) {
         if (isReplaceable(config)) {
-            DataDirectory.setAside(config.dataDir());
+            DataDirectory.setAside(config.storage().dataDir());
             log.warn(
                     "the next start joins the cluster as a new member; the files of the removed one are in {}/removed"
                             + " and can be deleted",
-                    config.dataDir());
+                    config.storage().dataDir());
         }
     }
 
@@ -89,10 +89,10 @@ public final class LostDisk {
     }
 
     private static boolean isThis(AgentConfig config, MemberRow row) {
-        List<String> own = config.cluster().initialCluster().getOrDefault(config.name(), List.of()).stream()
+        List<String> own = config.cluster().bootstrap().initialCluster().getOrDefault(config.identity().name(), List.of()).stream()
                 .map(HttpUrl::toString)
                 .toList();
-        return row.name().equals(config.name()) || HttpUrl.same(row.peerUrls(), own);
+        return row.name().equals(config.identity().name()) || HttpUrl.same(row.peerUrls(), own);
     }
 
     private static List<String> endpoints(AgentConfig config, ClusterInfo cluster) {

@@ -51,7 +51,7 @@ public final class MemberAddress {
     private List<HttpUrl> storedPeerUrls() {
         MemberRow row = members.get(self);
         return row == null
-                ? config.cluster().initialAdvertisePeerUrls()
+                ? config.cluster().bootstrap().initialAdvertisePeerUrls()
                 : row.peerUrls().stream().map(HttpUrl::of).toList();
     }
 

@@ -58,13 +58,13 @@ public record MemberFiles(
      */
     public static MemberFiles open(AgentConfig config, StartupProgress recovery) {
         // Join before the directory is created: a refused member leaves no files.
-        boolean joins = config.cluster().existing() && !DataDirectory.isUsed(config.dataDir());
+        boolean joins = config.cluster().bootstrap().existing() && !DataDirectory.isUsed(config.storage().dataDir());
         if (joins) {
             recovery.joining();
         }
         ClusterJoin.@Nullable Result joined = joins ? new ClusterJoin(config).await() : null;
         recovery.opening();
-        DataDirectory directory = DataDirectory.open(config.dataDir());
+        DataDirectory directory = DataDirectory.open(config.storage().dataDir());
         @Nullable SqliteLog log = null;
         @Nullable SqliteState file = null;
         try {
@@ -117,11 +117,11 @@ public record MemberFiles(
     /** Creates the log on the first start, for a new cluster or for a new member of an existing one. */
     private static SqliteLog createLog(
             AgentConfig config, DataDirectory directory, ClusterJoin.@Nullable Result joined) {
-        if (config.role() == ConfiguredRole.AUTO
-                && config.cluster().initialCluster().isEmpty()) {
+        if (config.identity().role() == ConfiguredRole.AUTO
+                && config.cluster().bootstrap().initialCluster().isEmpty()) {
             throw new MemberRemovedException(directory.path() + " has no member: its first start was interrupted");
         }
-        if (config.cluster().existing()) {
+        if (config.cluster().bootstrap().existing()) {
             ClusterJoin.Result result = joined == null ? new ClusterJoin(config).await() : joined;
             ClusterInfo cluster = result.cluster();
             return SqliteLog.initialize(
@@ -154,7 +154,7 @@ public record MemberFiles(
             ReplicatedState state,
             RecoveredLog recovered,
             ReplacedAddresses addresses) {
-        List<HttpUrl> given = config.cluster().initialCluster().get(config.name());
+        List<HttpUrl> given = config.cluster().bootstrap().initialCluster().get(config.identity().name());
         MemberRow self = state.members().get(stored.memberId());
         if (given == null || self == null) {
             return;
@@ -169,7 +169,7 @@ public record MemberFiles(
                 && !addresses.haveLost(self.peerUrls())) {
             throw new StartException(directory.path() + " belongs to member " + Long.toHexString(stored.memberId())
                     + " of cluster " + Long.toHexString(stored.clusterId()) + " with peer URLs " + self.peerUrls()
-                    + ", but --initial-cluster has " + config.name() + " at " + urls
+                    + ", but --initial-cluster has " + config.identity().name() + " at " + urls
                     + ": use another --data-dir, or leave --initial-cluster out");
         }
     }

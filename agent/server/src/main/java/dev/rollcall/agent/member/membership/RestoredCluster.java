@@ -20,7 +20,7 @@ public record RestoredCluster(MemberIdentity identity, List<MemberRow> members) 
      * @throws StartException if {@code --initial-cluster} does not contain this member, or has the same peer URLs twice
      */
     public static RestoredCluster of(AgentConfig config, long snapshotHash) {
-        String token = config.cluster().token() + "\n" + Long.toHexString(snapshotHash);
+        String token = config.cluster().bootstrap().token() + "\n" + Long.toHexString(snapshotHash);
         InitialCluster cluster = InitialCluster.of(config, token);
         return new RestoredCluster(cluster.identity(), cluster.members());
     }
