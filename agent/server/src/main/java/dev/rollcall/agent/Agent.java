@@ -1,10 +1,13 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.join.ClusterDiscovery;
+import dev.rollcall.agent.runtime.SystemdNotifier;
+import dev.rollcall.agent.runtime.IdleCheck;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfiguredRole;
-import dev.rollcall.agent.config.Flag;
+import dev.rollcall.agent.config.flags.Flag;
 import dev.rollcall.agent.config.HeapShares;
 import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.config.OpenFileLimit;

@@ -3,7 +3,7 @@ package dev.rollcall.agent;
 import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfigException;
-import dev.rollcall.agent.config.ConfigLoader;
+import dev.rollcall.agent.config.flags.ConfigLoader;
 import dev.rollcall.agent.dns.DnsServer;
 import dev.rollcall.agent.http.metrics.Metrics;
 import dev.rollcall.agent.log.Logging;

@@ -1,5 +1,6 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.join.MemberQuery;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent;
 
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.Flag;
+import dev.rollcall.agent.config.flags.Flag;
 import dev.rollcall.agent.grpc.ClientConnections;
 import dev.rollcall.agent.grpc.ConnectionLimits;
 import dev.rollcall.agent.grpc.GrpcServer;

@@ -1,5 +1,7 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.join.UpstreamAddress;
+import dev.rollcall.agent.join.MemberDiscovery;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.client.Endpoint;

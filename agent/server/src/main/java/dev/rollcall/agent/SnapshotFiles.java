@@ -2,7 +2,7 @@ package dev.rollcall.agent;
 
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfigException;
-import dev.rollcall.agent.config.ConfigLoader;
+import dev.rollcall.agent.config.flags.ConfigLoader;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.member.membership.RestoredCluster;
 import dev.rollcall.storage.row.StateMeta;

@@ -1,5 +1,10 @@
 package dev.rollcall.agent;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import java.util.stream.Collectors;
+import java.util.Map;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
@@ -24,6 +29,16 @@ class AgentRulesTest {
     @ArchTest
     static final ArchRule NO_PACKAGE_CYCLES =
             slices().matching("dev.rollcall.agent.(**)").should().beFreeOfCycles();
+
+    @ArchTest
+    static void packagesHaveAboutTwentyClassesAtMost(JavaClasses all) {
+        Map<String, Long> sizes = all.stream()
+                .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
+                .filter(type -> type.getSource().orElseThrow().getUri().toString().contains("/agent/server/"))
+                .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting()));
+        assertTrue(sizes.containsKey("dev.rollcall.agent"));
+        sizes.forEach((name, size) -> assertTrue(size <= 21, name + " has " + size + " classes: split it"));
+    }
 
     @ArchTest
     static final ArchRule ONLY_PUBLIC_APIS_OF_VERTX_AND_NETTY = noClasses()

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.config.ConfigException;
-import dev.rollcall.agent.config.ConfigLoader;
+import dev.rollcall.agent.config.flags.ConfigLoader;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

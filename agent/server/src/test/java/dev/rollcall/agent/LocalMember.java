@@ -2,7 +2,7 @@ package dev.rollcall.agent;
 
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfigException;
-import dev.rollcall.agent.config.ConfigLoader;
+import dev.rollcall.agent.config.flags.ConfigLoader;
 import dev.rollcall.agent.etcd.rpc.EtcdGrpcService;
 import dev.rollcall.agent.grpc.ClientConnections;
 import dev.rollcall.agent.grpc.ClientMemoryLimiter;

@@ -93,7 +93,7 @@ public record HttpUrl(String host, int port, boolean tls) {
     }
 
     /** Whether both have the same host and port. */
-    boolean isSameAddress(HttpUrl other) {
+    public boolean isSameAddress(HttpUrl other) {
         return port == other.port && host.equalsIgnoreCase(other.host);
     }
 

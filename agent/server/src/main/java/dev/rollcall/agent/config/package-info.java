@@ -1,4 +1,4 @@
-/** Configuration of an agent: flags, environment variables and files, read at startup into one immutable record. */
+/** The immutable configuration of an agent, and the limits that follow from its memory and open files. */
 @NullMarked
 package dev.rollcall.agent.config;
 

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.dns;
 
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.Flag;
+import dev.rollcall.agent.config.flags.Flag;
 import dev.rollcall.agent.http.metrics.Metrics;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.registry.dns.DnsQuery;

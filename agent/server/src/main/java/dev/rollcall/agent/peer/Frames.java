@@ -1,5 +1,6 @@
 package dev.rollcall.agent.peer;
 
+import dev.rollcall.agent.peer.message.FrameType;
 import dev.rollcall.raft.codec.MessageCodec;
 import io.vertx.core.Handler;
 import io.vertx.core.buffer.Buffer;

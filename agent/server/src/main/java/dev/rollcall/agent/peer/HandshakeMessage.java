@@ -1,5 +1,6 @@
 package dev.rollcall.agent.peer;
 
+import dev.rollcall.agent.peer.message.StreamKind;
 import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.raft.driver.DirectoryId;
 import dev.rollcall.raft.driver.HandshakeIdentity;
@@ -16,7 +17,7 @@ import java.util.List;
  * @param urls peer URLs of the sender, for a receiver that does not know them; may be empty
  * @param commands highest code of the commands that the sender can apply
  */
-record HandshakeMessage(HandshakeIdentity sender, int stream, List<HttpUrl> urls, int commands) {
+public record HandshakeMessage(HandshakeIdentity sender, int stream, List<HttpUrl> urls, int commands) {
     static final int FORMAT = 2;
     private static final int MAGIC = 0x52434C31; // "RCL1"
     private static final int FIXED_BYTES = 4 + 1 + 8 + 8 + 8 + 16 + 1;

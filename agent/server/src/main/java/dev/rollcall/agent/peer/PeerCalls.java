@@ -1,5 +1,6 @@
 package dev.rollcall.agent.peer;
 
+import dev.rollcall.agent.peer.message.FrameType;
 /** Sends requests and responses to peers. */
 @FunctionalInterface
 public interface PeerCalls {

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.peer;
 
+import dev.rollcall.agent.peer.message.FrameType;
 import io.vertx.core.buffer.Buffer;
 
 /** Receives events of peer connections. Called on event loops, must not block. */

@@ -11,7 +11,7 @@ import java.util.List;
  * @param member id of the member
  * @param urls its peer URLs, from its handshake
  */
-record PeerLocation(long member, List<HttpUrl> urls) {
+public record PeerLocation(long member, List<HttpUrl> urls) {
     byte[] encode() {
         Buffer out = Buffer.buffer().appendLong(member);
         PayloadReader.appendStrings(out, urls.stream().map(HttpUrl::toString).toList());

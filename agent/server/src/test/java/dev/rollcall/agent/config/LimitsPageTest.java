@@ -1,5 +1,6 @@
 package dev.rollcall.agent.config;
 
+import dev.rollcall.agent.config.flags.Flag;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 

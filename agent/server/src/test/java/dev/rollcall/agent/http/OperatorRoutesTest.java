@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfigException;
-import dev.rollcall.agent.config.ConfigLoader;
+import dev.rollcall.agent.config.flags.ConfigLoader;
 import dev.rollcall.agent.http.metrics.Metrics;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.storage.api.AlarmType;

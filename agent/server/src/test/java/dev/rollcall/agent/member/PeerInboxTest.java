@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.fail;
 import dev.rollcall.agent.member.api.MemberEvents;
 import dev.rollcall.agent.member.api.NoMemberEvents;
 import dev.rollcall.agent.member.consensus.Consensus;
-import dev.rollcall.agent.peer.FrameType;
+import dev.rollcall.agent.peer.message.FrameType;
 import io.vertx.core.buffer.Buffer;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;

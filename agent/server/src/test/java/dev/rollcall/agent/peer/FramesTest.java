@@ -1,5 +1,6 @@
 package dev.rollcall.agent.peer;
 
+import dev.rollcall.agent.peer.message.FrameType;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.member.consensus.LinearizableReads;
 import dev.rollcall.agent.member.consensus.ScriptedRaft;
-import dev.rollcall.agent.peer.LeaseRenewalBatch;
-import dev.rollcall.agent.peer.LeaseRenewalResult;
+import dev.rollcall.agent.peer.message.LeaseRenewalBatch;
+import dev.rollcall.agent.peer.message.LeaseRenewalResult;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.lease.LeaseTable;

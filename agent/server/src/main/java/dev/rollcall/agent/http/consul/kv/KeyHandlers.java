@@ -1,5 +1,9 @@
 package dev.rollcall.agent.http.consul.kv;
 
+import dev.rollcall.agent.http.consul.kv.query.PartWriter;
+import dev.rollcall.agent.http.consul.kv.query.ListSource;
+import dev.rollcall.agent.http.consul.kv.query.ListResponse;
+import dev.rollcall.agent.http.consul.kv.query.QueryRunner;
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;

@@ -1,5 +1,7 @@
 package dev.rollcall.agent.http.consul.kv;
 
+import dev.rollcall.agent.http.consul.kv.query.RangePages;
+import dev.rollcall.agent.http.consul.kv.query.ListSource;
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;

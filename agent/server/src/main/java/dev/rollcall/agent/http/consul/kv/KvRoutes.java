@@ -1,5 +1,7 @@
 package dev.rollcall.agent.http.consul.kv;
 
+import dev.rollcall.agent.http.consul.kv.query.QueryRunner;
+import dev.rollcall.agent.http.consul.kv.query.BlockingQueries;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.config.HeapShares;

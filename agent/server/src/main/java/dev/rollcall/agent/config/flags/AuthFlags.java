@@ -1,0 +1,72 @@
+package dev.rollcall.agent.config.flags;
+
+import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.config.ConfigException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Parses the flags of authentication. */
+final class AuthFlags {
+    private static final Duration JWT_TTL = Duration.ofMinutes(5);
+    private static final List<String> JWT_OPTIONS = List.of("sign-method", "pub-key", "priv-key", "ttl");
+
+    private AuthFlags() {}
+
+    static AgentConfig.Auth read(Settings settings) throws ConfigException {
+        return new AgentConfig.Auth(
+                Values.read(settings.get(Flag.AUTH_TOKEN), Optional.<AgentConfig.Jwt>empty(), AuthFlags::jwt)
+                        .orElse(null),
+                Values.read(
+                        settings.get(Flag.AUTH_TOKEN_TTL),
+                        AgentConfig.Auth.DEFAULT.tokenTtl(),
+                        text -> Duration.ofSeconds(Values.number(text, 1, Integer.MAX_VALUE))),
+                Values.read(settings.get(Flag.BCRYPT_COST), AgentConfig.Auth.DEFAULT.bcryptCost(), text ->
+                        (int) Values.number(text, 4, 31)),
+                credentials(settings, Flag.AGENT_USER, Flag.AGENT_PASSWORD_FILE),
+                credentials(settings, Flag.READ_USER, Flag.READ_PASSWORD_FILE));
+    }
+
+    /** Parses {@code simple} or {@code jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256,ttl=10m}. */
+    private static Optional<AgentConfig.Jwt> jwt(String text) throws ConfigException {
+        List<String> parts = Values.list(text);
+        if (Values.word(parts.isEmpty() ? "" : parts.get(0), "simple", "jwt").equals("simple")) {
+            return Optional.empty();
+        }
+        Map<String, String> options = new HashMap<>();
+        for (String part : parts.subList(1, parts.size())) {
+            Map.Entry<String, String> option = Values.pair(part);
+            if (!JWT_OPTIONS.contains(option.getKey())) {
+                throw new ConfigException(
+                        "unknown option '" + option.getKey() + "': use " + String.join(", ", JWT_OPTIONS));
+            }
+            if (options.put(option.getKey(), option.getValue()) != null) {
+                throw new ConfigException(option.getKey() + " is given twice");
+            }
+        }
+        String method = options.get("sign-method");
+        if (method == null) {
+            throw new ConfigException("jwt needs sign-method, for example sign-method=RS256");
+        }
+        String ttl = options.get("ttl");
+        return Optional.of(new AgentConfig.Jwt(
+                method, options.get("pub-key"), options.get("priv-key"), ttl == null ? JWT_TTL : Values.duration(ttl)));
+    }
+
+    private static AgentConfig.@Nullable Credentials credentials(Settings settings, Flag user, Flag file)
+            throws ConfigException {
+        Settings.Setting name = settings.get(user);
+        Settings.Setting password = settings.get(file);
+        if (name == null && password == null) {
+            return null;
+        }
+        if (name == null || password == null) {
+            throw new ConfigException("--" + user.flag() + " and --" + file.flag() + " are needed together");
+        }
+        return new AgentConfig.Credentials(
+                Values.read(name, "", text -> text), Values.read(password, "", Values::firstLine));
+    }
+}

@@ -1,0 +1,178 @@
+package dev.rollcall.agent.config.flags;
+
+import dev.rollcall.agent.config.ConfigException;
+import dev.rollcall.registry.model.CheckAction;
+import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.CheckTls;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.StatusCodes;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Parses the health checks of {@code --check} and of the services file. */
+final class CheckConfig {
+    private static final String EXEC = "exec:";
+    private static final String TTL = "ttl:";
+
+    private static final List<String> TYPES = List.of("http", "tcp", "grpc", "command", "ttl");
+    private static final List<String> COMMON = List.of("id", "name", "notes", "deregister-after");
+    private static final List<String> PROBE = List.of("interval", "timeout", "rise", "fall");
+    private static final List<String> TLS = List.of("ca-file", "tls-verify");
+    private static final List<String> HTTP = List.of("method", "headers", "body", "status", "follow-redirects");
+    private static final List<String> KNOWN = Stream.of(TYPES, COMMON, PROBE, List.of("tls"), TLS, HTTP)
+            .flatMap(List::stream)
+            .toList();
+
+    private CheckConfig() {}
+
+    /** Parses a URL, {@code exec:PROGRAM ARGS} or {@code ttl:TIME}. */
+    static CheckAction parse(String text) throws ConfigException {
+        if (text.startsWith(EXEC)) {
+            return command(text.substring(EXEC.length()));
+        }
+        if (text.startsWith(TTL)) {
+            return new CheckAction.Ttl(Values.duration(text.substring(TTL.length())));
+        }
+        return CheckAction.parse(text);
+    }
+
+    /** Splits a command at spaces; there are no quotes. */
+    private static CheckAction.Command command(String line) {
+        return new CheckAction.Command(Arrays.asList(line.strip().split("\\s+", -1)));
+    }
+
+    /** Parses an entry of {@code checks} in the services file. */
+    static CheckDefinition parse(YamlNode.Mapping mapping) throws ConfigException {
+        ServicesFile.requireKnown(mapping, KNOWN);
+        List<String> types =
+                TYPES.stream().filter(mapping.entries()::containsKey).toList();
+        if (types.size() != 1) {
+            throw new ConfigException(mapping.place() + ": a check needs exactly one of " + String.join(", ", TYPES));
+        }
+        String type = types.get(0);
+        requireSuitable(mapping, type);
+        try {
+            CheckDefinition.Builder check = CheckDefinition.of(action(mapping, type));
+            for (YamlNode.Entry entry : mapping.entries().values()) {
+                apply(check, entry);
+            }
+            return check.build();
+        } catch (InvalidServiceException e) {
+            throw new ConfigException(mapping.place() + ": " + e.getMessage());
+        }
+    }
+
+    private static void requireSuitable(YamlNode.Mapping mapping, String type) throws ConfigException {
+        for (YamlNode.Entry entry : mapping.entries().values()) {
+            String key = entry.key();
+            boolean unsuitable = (HTTP.contains(key) && !type.equals("http"))
+                    || (key.equals("tls") && !type.equals("tcp") && !type.equals("grpc"))
+                    || (TLS.contains(key) && (type.equals("command") || type.equals("ttl")))
+                    || (PROBE.contains(key) && type.equals("ttl"));
+            if (unsuitable) {
+                throw new ConfigException(entry.place() + ": '" + key + "' does not apply to a " + type + " check");
+            }
+        }
+    }
+
+    private static CheckAction action(YamlNode.Mapping mapping, String type) throws ConfigException {
+        YamlNode.Entry entry = entry(mapping, type);
+        return switch (type) {
+            case "http" -> http(mapping, ServicesFile.text(entry));
+            case "command" ->
+                entry.value() instanceof YamlNode.Sequence args
+                        ? new CheckAction.Command(texts(args.items()))
+                        : command(ServicesFile.text(entry));
+            case "ttl" -> new CheckAction.Ttl(ServicesFile.read(entry, Values::duration));
+            default -> connection(mapping, type, ServicesFile.text(entry));
+        };
+    }
+
+    /** Parses a tcp or grpc check, whose target may have a scheme. */
+    private static CheckAction connection(YamlNode.Mapping mapping, String type, String target) throws ConfigException {
+        String tlsScheme = type.equals("tcp") ? "tls://" : "grpcs://";
+        boolean tls = mapping.entries().containsKey("tls")
+                ? ServicesFile.read(entry(mapping, "tls"), Values::bool)
+                : TLS.stream().anyMatch(mapping.entries()::containsKey);
+        String url = target.contains("://") ? target : (tls ? tlsScheme : type + "://") + target;
+        CheckTls options = tls(mapping);
+        CheckAction action = CheckAction.parse(url);
+        return options == null ? action : action.withTls(options);
+    }
+
+    private static CheckAction http(YamlNode.Mapping mapping, String url) throws ConfigException {
+        Map<String, List<String>> headers = new LinkedHashMap<>();
+        if (mapping.entries().containsKey("headers")) {
+            YamlNode.Entry given = entry(mapping, "headers");
+            for (YamlNode.Entry header :
+                    ServicesFile.mapping(given.value(), "headers").entries().values()) {
+                headers.put(
+                        header.key(),
+                        header.value() instanceof YamlNode.Sequence values
+                                ? texts(values.items())
+                                : List.of(ServicesFile.text(header)));
+            }
+        }
+        return new CheckAction.Http(
+                url,
+                optional(mapping, "method", "GET"),
+                headers,
+                optional(mapping, "body", ""),
+                StatusCodes.parse(optional(mapping, "status", StatusCodes.SUCCESS.toString())),
+                mapping.entries().containsKey("follow-redirects")
+                        && ServicesFile.read(entry(mapping, "follow-redirects"), Values::bool),
+                tls(mapping));
+    }
+
+    private static @Nullable CheckTls tls(YamlNode.Mapping mapping) throws ConfigException {
+        YamlNode.Entry caFile = mapping.entries().get("ca-file");
+        YamlNode.Entry verify = mapping.entries().get("tls-verify");
+        return caFile == null && verify == null
+                ? null
+                : new CheckTls(
+                        caFile == null ? null : ServicesFile.read(caFile, Values::caFile),
+                        verify == null || ServicesFile.read(verify, Values::bool));
+    }
+
+    private static void apply(CheckDefinition.Builder check, YamlNode.Entry entry) throws ConfigException {
+        switch (entry.key()) {
+            case "id" -> check.id(ServicesFile.text(entry));
+            case "name" -> check.name(ServicesFile.text(entry));
+            case "notes" -> check.notes(ServicesFile.text(entry));
+            case "interval" -> check.interval(ServicesFile.read(entry, Values::duration));
+            case "timeout" -> check.timeout(ServicesFile.read(entry, Values::duration));
+            case "rise" -> check.rise(ServicesFile.read(entry, text -> (int) Values.number(text, 1, 100)));
+            case "fall" -> check.fall(ServicesFile.read(entry, text -> (int) Values.number(text, 1, 100)));
+            case "deregister-after" -> check.deregisterAfter(ServicesFile.read(entry, Values::duration));
+            default -> {
+                // Already read: it belongs to the action.
+            }
+        }
+    }
+
+    private static YamlNode.Entry entry(YamlNode.Mapping mapping, String key) throws ConfigException {
+        YamlNode.Entry entry = mapping.entries().get(key);
+        if (entry == null) {
+            throw new ConfigException(mapping.place() + ": '" + key + "' is missing");
+        }
+        return entry;
+    }
+
+    private static String optional(YamlNode.Mapping mapping, String key, String defaultValue) throws ConfigException {
+        YamlNode.Entry entry = mapping.entries().get(key);
+        return entry == null ? defaultValue : ServicesFile.text(entry);
+    }
+
+    private static List<String> texts(List<YamlNode> items) throws ConfigException {
+        List<String> texts = new ArrayList<>(items.size());
+        for (YamlNode item : items) {
+            texts.add(ServicesFile.scalar(item, "a list item"));
+        }
+        return texts;
+    }
+}

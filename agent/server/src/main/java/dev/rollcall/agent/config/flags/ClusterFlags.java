@@ -1,0 +1,195 @@
+package dev.rollcall.agent.config.flags;
+
+import dev.rollcall.agent.config.HttpUrl;
+import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.config.ConfigException;
+import dev.rollcall.agent.config.ConfiguredRole;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Parses the cluster flags of a voter, with the checks that etcd makes before it creates a data directory. */
+final class ClusterFlags {
+    private static final HttpUrl DEFAULT_PEER_URL = new HttpUrl("localhost", 2380);
+    /** Present in every data directory that a member has used. */
+    private static final String LOG_FILE = "log.db";
+
+    private static final List<Flag> FIRST_START_ONLY = List.of(
+            Flag.INITIAL_ADVERTISE_PEER_URLS,
+            Flag.INITIAL_CLUSTER,
+            Flag.INITIAL_CLUSTER_STATE,
+            Flag.INITIAL_CLUSTER_TOKEN,
+            Flag.DISCOVERY_ENDPOINTS);
+
+    private static final List<Flag> CREATING = List.of(
+            Flag.INITIAL_CLUSTER,
+            Flag.INITIAL_CLUSTER_STATE,
+            Flag.INITIAL_CLUSTER_TOKEN,
+            Flag.DISCOVERY_ENDPOINTS,
+            Flag.FORCE_NEW_CLUSTER);
+
+    private static final int MAX_VOTERS = 9;
+    private static final Duration MIN_REPLACE_DEAD_AFTER = Duration.ofSeconds(3);
+
+    private final Settings settings;
+    private final String name;
+    private final List<String> join;
+
+    private ClusterFlags(Settings settings, String name, List<String> join) {
+this.join = join;
+        this.settings = settings;
+        this.name = name;
+    }
+
+    /**
+     * Parses the cluster flags.
+     *
+     * @param warnings receives the warnings to log at startup
+     */
+    static AgentConfig.Cluster read(
+            Settings settings, String name, ConfiguredRole role, List<String> join, Path dataDir, List<String> warnings)
+            throws ConfigException {
+        ClusterFlags flags = new ClusterFlags(settings, name, join);
+        if (role == ConfiguredRole.AUTO) {
+            return flags.joining();
+        }
+        boolean voter = role == ConfiguredRole.VOTER;
+        boolean firstStart = isFirstStart(dataDir);
+        if (voter && !firstStart) {
+            List<String> ignored = FIRST_START_ONLY.stream()
+                    .map(settings::get)
+                    .flatMap(Stream::ofNullable)
+                    .map(Settings.Setting::origin)
+                    .toList();
+            if (!ignored.isEmpty()) {
+                warnings.add("ignored because " + dataDir + " already contains a store: " + String.join(", ", ignored)
+                        + "; use another --" + Flag.DATA_DIR.flag() + " to start a new cluster");
+            }
+        }
+        return flags.cluster(voter && firstStart);
+    }
+
+    /** Settings of an agent that only ever joins a running cluster, and never creates one. */
+    private AgentConfig.Cluster joining() throws ConfigException {
+        for (Flag flag : CREATING) {
+            Settings.Setting given = settings.get(flag);
+            if (given != null) {
+                throw given.wrong("contradicts --role auto, which only joins a running cluster: drop one of the two");
+            }
+        }
+        List<HttpUrl> own = Values.read(settings.get(Flag.INITIAL_ADVERTISE_PEER_URLS), List.of(), Values::urls);
+        AgentConfig.Cluster cluster = cluster(false);
+return cluster.with(join, cluster.bootstrap().joining(own, Map.of()));
+    }
+
+    /** Whether the data directory has no store yet. Otherwise the store has the peer URLs, and not the flags. */
+    static boolean isFirstStart(Path dataDir) {
+        return !Files.exists(dataDir.resolve(LOG_FILE));
+    }
+
+    private AgentConfig.Cluster cluster(boolean firstStart) throws ConfigException {
+        List<HttpUrl> listen = Values.read(settings.get(Flag.LISTEN_PEER_URLS), List.of(), Values::urls);
+        Map<String, List<HttpUrl>> initialCluster =
+                Values.read(settings.get(Flag.INITIAL_CLUSTER), Map.of(), text -> members(text, firstStart));
+        List<HttpUrl> advertise = Values.read(
+                settings.get(Flag.INITIAL_ADVERTISE_PEER_URLS),
+                initialCluster.getOrDefault(name, List.of(DEFAULT_PEER_URL)),
+                Values::urls);
+        Map<String, List<HttpUrl>> members =
+                initialCluster.isEmpty() && firstStart ? Map.of(name, advertise) : initialCluster;
+        if (firstStart) {
+            requireThisMember(members, advertise);
+        }
+        int heartbeatMs = milliseconds(Flag.HEARTBEAT_INTERVAL, 100, 10);
+        int electionMs = milliseconds(Flag.ELECTION_TIMEOUT, 1_000, 50);
+        if (electionMs < 5 * heartbeatMs) {
+            throw new ConfigException("--election-timeout of " + electionMs + " ms must be at least 5 times"
+                    + " --heartbeat-interval of " + heartbeatMs + " ms");
+        }
+        boolean existing = Values.read(
+                settings.get(Flag.INITIAL_CLUSTER_STATE),
+                false,
+                text -> Values.word(text, "new", "existing").equals("existing"));
+        AgentConfig.DiscoveryService discovery = firstStart ? DiscoveryFlags.read(settings) : null;
+        String token = discovery == null
+                ? Values.read(settings.get(Flag.INITIAL_CLUSTER_TOKEN), "etcd-cluster", text -> text)
+                : discovery.token();
+        return new AgentConfig.Cluster(join, listen, new AgentConfig.Bootstrap(advertise, Collections.unmodifiableMap(members), existing, token, discovery, Values.read(settings.get(Flag.FORCE_NEW_CLUSTER), false, Values::goBool)), Values.read(settings.get(Flag.STRICT_RECONFIG_CHECK), true, Values::goBool), voters(), new AgentConfig.Timing(heartbeatMs, electionMs));
+    }
+
+    /** Whether the operator decides which members the cluster has. */
+    private boolean isGiven() {
+        return settings.has(Flag.INITIAL_CLUSTER) || settings.has(Flag.DISCOVERY_ENDPOINTS);
+    }
+
+    private AgentConfig.Voters voters() throws ConfigException {
+        int count = Values.read(settings.get(Flag.VOTERS), isGiven() ? 0 : 3, text -> {
+            int voters = (int) Values.number(text, 0, MAX_VOTERS);
+            if (voters != 0 && voters % 2 == 0) {
+                throw new ConfigException("'" + text + "' is even: " + voters
+                        + " voters tolerate no more failures than " + (voters - 1) + "; use an odd number");
+            }
+            return voters;
+        });
+        Duration replaceDeadAfter = Values.read(settings.get(Flag.REPLACE_DEAD_AFTER), Duration.ofMinutes(10), text -> {
+            Duration time = Duration.ofSeconds(Values.seconds(text));
+            if (time.compareTo(MIN_REPLACE_DEAD_AFTER) < 0) {
+                throw new ConfigException("'" + text + "' is too short: at least 3s");
+            }
+            return time;
+        });
+        return new AgentConfig.Voters(count, replaceDeadAfter);
+    }
+
+    private int milliseconds(Flag flag, int defaultValue, int min) throws ConfigException {
+        return Values.read(settings.get(flag), defaultValue, text -> (int) Values.milliseconds(text, min, 50_000));
+    }
+
+    /** Parses {@code n1=http://a:2380,n2=http://b:2380}. A member with several URLs is listed once per URL. */
+    private static Map<String, List<HttpUrl>> members(String text, boolean firstStart) throws ConfigException {
+        Map<String, List<HttpUrl>> members = new LinkedHashMap<>();
+        Map<HttpUrl, String> memberByUrl = new LinkedHashMap<>();
+        for (String part : Values.list(text)) {
+            int equals = part.indexOf('=');
+            if (equals < 1) {
+                throw new ConfigException("'" + part + "' is not of the form name=http://host:port");
+            }
+            String member = part.substring(0, equals).strip();
+            HttpUrl url = HttpUrl.parse(part.substring(equals + 1));
+            String otherMember = memberByUrl.put(url, member);
+            if (otherMember != null) {
+                throw new ConfigException(url + " is given to both " + otherMember + " and " + member);
+            }
+            members.computeIfAbsent(member, key -> new ArrayList<>()).add(url);
+        }
+        if (members.isEmpty() && firstStart) {
+            throw new ConfigException("no member given: expected name=http://host:port");
+        }
+        members.replaceAll((member, urls) -> List.copyOf(urls));
+        return members;
+    }
+
+    private void requireThisMember(Map<String, List<HttpUrl>> members, List<HttpUrl> advertise) throws ConfigException {
+        Settings.@Nullable Setting initialCluster = settings.get(Flag.INITIAL_CLUSTER);
+        if (initialCluster == null) {
+            return;
+        }
+        List<HttpUrl> own = members.get(name);
+        if (own == null) {
+            throw initialCluster.wrong("does not contain this member '" + name + "', only "
+                    + String.join(", ", members.keySet()) + ": correct --name or add the member");
+        }
+        if (!new HashSet<>(own).equals(new HashSet<>(advertise))) {
+            throw initialCluster.wrong("has " + own + " for this member but --initial-advertise-peer-urls is "
+                    + advertise + ": they must be the same");
+        }
+    }
+}

@@ -1,0 +1,99 @@
+package dev.rollcall.agent.config.flags;
+
+import dev.rollcall.agent.config.ConfigException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Parses the YAML file of {@code --config-file}, in etcd's format: keys are flag names, and TLS and socket flags have
+ * sections. Unlike in etcd, an unknown key is an error.
+ */
+final class ConfigFile {
+    /** Sections, with the prefix that their keys have as flags. */
+    private static final Map<String, String> SECTIONS =
+            Map.of("client-transport-security", "", "peer-transport-security", "peer-", "socket-options", "socket-");
+
+    /** Keys of the TLS sections whose flag has another name, with the prefix of their section. */
+    private static final Map<String, String> KEYS = Map.of(
+            "allowed-cn", "client-cert-allowed-cn",
+            "allowed-hostname", "client-cert-allowed-hostname",
+            "peer-allowed-cn", "peer-cert-allowed-cn",
+            "peer-allowed-hostname", "peer-cert-allowed-hostname");
+
+    /** Durations that etcd's file gives in nanoseconds. */
+    private static final Set<Flag> NANOSECONDS = EnumSet.of(
+            Flag.GRPC_KEEPALIVE_MIN_TIME,
+            Flag.GRPC_KEEPALIVE_INTERVAL,
+            Flag.GRPC_KEEPALIVE_TIMEOUT,
+            Flag.WATCH_PROGRESS_NOTIFY_INTERVAL);
+
+    private final Path file;
+    private final Settings settings;
+
+    private ConfigFile(Path file, Settings settings) {
+        this.file = file;
+        this.settings = settings;
+    }
+
+    /** Adds the file's values to {@code settings}. */
+    static void read(Path file, Settings settings) throws ConfigException {
+        String text = Values.file(file);
+        try {
+            YamlNode root = YamlNode.parse(text);
+            if (root instanceof YamlNode.Mapping mapping) {
+                new ConfigFile(file, settings).read(mapping);
+            } else if (root != null) {
+                throw new ConfigException(root.place() + ": the file must be a mapping of keys to values");
+            }
+        } catch (ConfigException e) {
+            throw e.line().startsWith(file.toString()) ? e : new ConfigException(file + ": " + e.line());
+        }
+    }
+
+    private void read(YamlNode.Mapping mapping) throws ConfigException {
+        for (YamlNode.Entry entry : mapping.entries().values()) {
+            String section = SECTIONS.get(entry.key());
+            if (section != null && entry.value() instanceof YamlNode.Mapping keys) {
+                for (YamlNode.Entry key : keys.entries().values()) {
+                    String flag = section + key.key();
+                    put(KEYS.getOrDefault(flag, flag), key);
+                }
+            } else if (section == null || !isEmpty(entry.value())) {
+                put(entry.key(), entry);
+            }
+        }
+    }
+
+    private static boolean isEmpty(YamlNode node) {
+        return node instanceof YamlNode.Scalar scalar && scalar.text().isBlank();
+    }
+
+    private void put(String flag, YamlNode.Entry entry) throws ConfigException {
+        List<String> values = new ArrayList<>();
+        List<YamlNode> nodes =
+                entry.value() instanceof YamlNode.Sequence sequence ? sequence.items() : List.of(entry.value());
+        for (YamlNode node : nodes) {
+            if (!(node instanceof YamlNode.Scalar scalar)) {
+                throw new ConfigException(node.place() + ": " + entry.key() + " needs a plain value");
+            }
+            if (!scalar.text().isBlank()) {
+                values.add(withUnit(flag, scalar.text()));
+            }
+        }
+        if (!settings.set(flag, file + ": " + entry.place() + ": " + entry.key(), values)) {
+            throw new ConfigException(
+                    entry.place() + ": unknown key '" + entry.key() + "': " + Settings.hint(flag, ""));
+        }
+    }
+
+    /** Adds the unit to a duration in nanoseconds. */
+    private static String withUnit(String name, String text) {
+        Flag flag = Settings.flag(name);
+        boolean bare = text.chars().allMatch(Character::isDigit);
+        return bare && flag != null && NANOSECONDS.contains(flag) ? text + "ns" : text;
+    }
+}

@@ -1,0 +1,341 @@
+package dev.rollcall.agent.config.flags;
+
+import dev.rollcall.agent.config.HttpUrl;
+import dev.rollcall.agent.config.LogFormat;
+import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.config.ConfigException;
+import dev.rollcall.agent.config.ConfiguredRole;
+import dev.rollcall.agent.config.LogLevel;
+import dev.rollcall.agent.config.UnixSocketUrl;
+import dev.rollcall.agent.config.AgentConfig.AutoCompaction;
+import dev.rollcall.agent.net.HostAddress;
+import dev.rollcall.registry.model.ServiceDefinition;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds the {@link AgentConfig} from command-line flags and environment variables. Flags take precedence over {@code
+ * ROLLCALL_*}, and those over {@code ETCD_*}. Contradicting flags are errors.
+ */
+public final class ConfigLoader {
+    private static final long DEFAULT_QUOTA_BYTES = 2L << 30;
+    private static final Duration MIN_PROGRESS_INTERVAL = Duration.ofMillis(100);
+
+    private final Settings settings;
+    private final Map<String, String> environment;
+    private final List<String> warnings;
+
+    private ConfigLoader(Settings settings, Map<String, String> environment) {
+        this.settings = settings;
+        this.environment = environment;
+        this.warnings = new ArrayList<>(settings.warnings());
+    }
+
+    /**
+     * Parses and validates the configuration.
+     *
+     * @param args flags, without the command
+     * @param environment environment of the process
+     * @throws ConfigException if the configuration is invalid; the process then exits with code 2
+     */
+    public static AgentConfig load(String[] args, Map<String, String> environment) throws ConfigException {
+        return new ConfigLoader(Settings.read(List.of(args), environment), environment).load();
+    }
+
+    /** Whether the environment sets any agent flag, so that a start without arguments runs an agent. */
+    public static boolean hasAgentVariables(Map<String, String> environment) {
+        return Settings.setsAnyFlag(environment);
+    }
+
+    private AgentConfig load() throws ConfigException {
+        List<String> join = Values.read(settings.get(Flag.JOIN), List.of(), ConfigLoader::endpoints);
+        ConfiguredRole role = role(!join.isEmpty());
+        String hostName = HostName.of(environment);
+        // etcd's default is the same for all members, but --role auto finds a member again by its name.
+        String name = Values.read(
+                settings.get(Flag.NAME), role == ConfiguredRole.AUTO ? hostName : "default", ConfigLoader::name);
+        Path dataDir = Path.of(Values.read(settings.get(Flag.DATA_DIR), name + ".rollcall", ConfigLoader::path));
+        Settings.Setting listenClient = settings.get(Flag.LISTEN_CLIENT_URLS);
+        List<UnixSocketUrl> sockets = Values.read(listenClient, List.of(), Values::unixSockets);
+        HttpUrl defaultUrl = new HttpUrl("localhost", 2379, settings.has(Flag.CERTS_DIR));
+        List<HttpUrl> listen = Values.read(listenClient, List.of(defaultUrl), ConfigLoader::tcpUrls);
+        List<HttpUrl> advertise = advertiseClientUrls(listen);
+        List<HttpUrl> http = additionalListenUrls(Flag.LISTEN_CLIENT_HTTP_URLS, listen);
+        List<HttpUrl> metrics = additionalListenUrls(
+                Flag.LISTEN_METRICS_URLS,
+                Stream.concat(listen.stream(), http.stream()).toList());
+        Set<String> hostWhitelist = Values.read(settings.get(Flag.HOST_WHITELIST), Set.of(), ConfigLoader::hosts);
+        AgentConfig.Cluster cluster = ClusterFlags.read(settings, name, role, join, dataDir, warnings);
+        AgentConfig.Listen listeners = new AgentConfig.Listen(
+                listen,
+                sockets,
+                advertise,
+                http,
+                metrics,
+                hostWhitelist,
+                Values.read(settings.get(Flag.GRPC_REFLECTION), false, Values::goBool),
+                Values.read(settings.get(Flag.UI_WRITES), false, Values::goBool));
+        AgentConfig.Tls tls = TlsFlags.read(
+                settings, name, role, ClusterFlags.isFirstStart(dataDir), listeners, cluster, warnings);
+        List<ServiceDefinition> services = ServiceFlags.read(settings, defaultAddress(advertise));
+        return new AgentConfig(new AgentConfig.Identity(role, name, settings.has(Flag.NAME) ? name : hostName, hostName), new AgentConfig.Storage(dataDir, snapshots(), autoCompaction()), listeners, tls, cluster, limits(cluster.timing().electionMs()), discovery(services), AuthFlags.read(settings), new AgentConfig.Log(
+                        Values.read(settings.get(Flag.LOG_OUTPUTS), List.of("stderr"), ConfigLoader::logOutputs),
+                        logFormat(),
+                        logLevel(), warnings, ConfigReport.of(settings)));
+}
+
+private AgentConfig.Snapshots snapshots() throws ConfigException {
+return new AgentConfig.Snapshots(
+                        number(Flag.SNAPSHOT_COUNT, 10_000, 1, 1_000_000_000),
+                        number(Flag.SNAPSHOT_CATCHUP_ENTRIES, 10_000, 0, 1_000_000_000),
+                        Values.read(
+                                settings.get(Flag.SNAPSHOT_BYTES_PER_SECOND),
+                                64L << 20,
+                                text -> Values.number(text, 1 << 10, 1L << 40)));
+}
+
+private AgentConfig.Discovery discovery(List<ServiceDefinition> services) throws ConfigException {
+return new AgentConfig.Discovery(
+                        services,
+                        Values.read(settings.get(Flag.DRAIN_DELAY), Duration.ofSeconds(3), Values::duration),
+                        onOff(Flag.CATALOG),
+                        Values.read(settings.get(Flag.DATACENTER), "dc1", ConfigLoader::datacenter),
+                        onOff(Flag.PROTECTION),
+                        Values.read(settings.get(Flag.ENABLE_SCRIPT_CHECKS), false, Values::goBool), DnsFlags.read(settings));
+    }
+
+    /** Consul clients use the name in DNS names, so the same characters are valid. */
+    private static String datacenter(String text) throws ConfigException {
+        if (!text.matches("[a-z0-9_-]{1,63}")) {
+            throw new ConfigException("'" + text + "' is not valid: use 1 to 63 of a-z, 0-9, '-' and '_'");
+        }
+        return text;
+    }
+
+    /** Reads a flag that is on by default. */
+    private boolean onOff(Flag flag) throws ConfigException {
+        return Values.read(
+                settings.get(flag), true, text -> Values.word(text, "on", "off").equals("on"));
+    }
+
+    private ConfiguredRole role(boolean hasJoin) throws ConfigException {
+        ConfiguredRole defaultValue = hasJoin ? ConfiguredRole.CLIENT : ConfiguredRole.VOTER;
+        ConfiguredRole role = Values.read(
+                settings.get(Flag.ROLE),
+                defaultValue,
+                text -> ConfiguredRole.valueOf(
+                        Values.word(text, "voter", "client", "auto").toUpperCase(Locale.ROOT)));
+        if (role != ConfiguredRole.VOTER && !hasJoin) {
+            throw new ConfigException("a client agent needs the address of a member: add --join host:port");
+        }
+        if (role == ConfiguredRole.AUTO && !settings.has(Flag.DATA_DIR)) {
+            throw new ConfigException("--role auto needs a persistent directory for its store: add --data-dir");
+        }
+        if (role == ConfiguredRole.VOTER && hasJoin) {
+            throw new ConfigException(
+                    "--role voter and --join contradict each other: --join makes a client, --initial-cluster a voter");
+        }
+        if (role == ConfiguredRole.CLIENT) {
+            for (Map.Entry<Flag, Settings.Setting> given : settings.given().entrySet()) {
+                refuseOnClient(given.getKey(), given.getValue());
+            }
+        }
+        return role;
+    }
+
+    /** Refuses voter flags on a client. Variables are only ignored, since all containers of a pod may share them. */
+    private void refuseOnClient(Flag flag, Settings.Setting given) throws ConfigException {
+        if (!flag.voterOnly()) {
+            return;
+        }
+        if (given.onStartLine()) {
+            throw new ConfigException(
+                    given.origin() + " contradicts --join: a client agent has no store; drop one of the two");
+        }
+        warnings.add(given.origin() + " is ignored: a client agent has no store");
+    }
+
+    private static String name(String text) throws ConfigException {
+        if (text.isBlank() || text.length() > 255 || text.indexOf('=') >= 0 || text.indexOf(',') >= 0) {
+            throw new ConfigException(
+                    "'" + text + "' is not a valid name: use at most 255 characters without '=' and ','");
+        }
+        return text;
+    }
+
+    private static String path(String text) throws ConfigException {
+        if (text.isBlank()) {
+            throw new ConfigException("is empty: set a persistent directory");
+        }
+        return text;
+    }
+
+    private static List<String> endpoints(String text) throws ConfigException {
+        Set<String> endpoints = new LinkedHashSet<>();
+        for (String endpoint : Values.list(text)) {
+            endpoints.add(Values.endpoint(endpoint));
+        }
+        if (endpoints.isEmpty()) {
+            throw new ConfigException("no member given: expected host:port");
+        }
+        return List.copyOf(endpoints);
+    }
+
+    /** The URLs in the list that are not unix sockets. */
+    private static List<HttpUrl> tcpUrls(String text) throws ConfigException {
+        List<String> urls =
+                Values.list(text).stream().filter(url -> !Values.isUnix(url)).toList();
+        return urls.isEmpty() && !Values.unixSockets(text).isEmpty() ? List.of() : Values.urls(String.join(",", urls));
+    }
+
+    private List<HttpUrl> advertiseClientUrls(List<HttpUrl> listen) throws ConfigException {
+        Settings.Setting given = settings.get(Flag.ADVERTISE_CLIENT_URLS);
+        if (given != null) {
+            List<HttpUrl> urls = Values.read(given, listen, ConfigLoader::tcpUrls);
+            if (!Values.read(given, List.of(), Values::unixSockets).isEmpty()) {
+                warnings.add(given.origin() + ": unix sockets are not advertised: other hosts cannot reach them");
+            }
+            for (HttpUrl url : urls) {
+                if (!isReachable(url)) {
+                    warnings.add(
+                            given.origin() + ": '" + url + "' is not advertised, because other hosts cannot reach it:"
+                                    + " use a name or address of this machine and a port");
+                }
+            }
+            return urls.stream().filter(ConfigLoader::isReachable).toList();
+        }
+        return listen.stream().filter(url -> !url.wildcard()).toList();
+    }
+
+    private static boolean isReachable(HttpUrl url) {
+        return !url.wildcard() && url.port() != 0;
+    }
+
+    /** Refuses a port that is used twice: Vert.x would distribute its connections over both servers. */
+    private List<HttpUrl> additionalListenUrls(Flag flag, List<HttpUrl> taken) throws ConfigException {
+        Settings.Setting given = settings.get(flag);
+        List<HttpUrl> urls = Values.read(given, List.of(), Values::urls);
+        for (HttpUrl url : urls) {
+            if (given != null && url.port() != 0 && taken.stream().anyMatch(url::isSameAddress)) {
+                throw given.wrong(url + " is already used by another --listen flag: choose another port");
+            }
+        }
+        return urls;
+    }
+
+    /** The default address of services; null if the agent has to detect its address at runtime and follow its changes. */
+    private @Nullable String defaultAddress(List<HttpUrl> advertise) {
+        String host = settings.has(Flag.ADVERTISE_CLIENT_URLS) && !advertise.isEmpty()
+                ? advertise.get(0).host()
+                : "localhost";
+        return HostAddress.isLoopback(host) ? null : host;
+    }
+
+    private AgentConfig.Limits limits(int electionMs) throws ConfigException {
+        long quota = Values.read(
+                settings.get(Flag.QUOTA_BACKEND_BYTES),
+                0L,
+                text -> Values.number(text, Long.MIN_VALUE, Long.MAX_VALUE));
+        long quotaBytes = quota == 0 ? DEFAULT_QUOTA_BYTES : quota < 0 ? Long.MAX_VALUE : quota;
+        Duration progress =
+                Values.read(settings.get(Flag.WATCH_PROGRESS_NOTIFY_INTERVAL), Duration.ofMinutes(10), text -> {
+                    Duration interval = Values.duration(text);
+                    if (interval.compareTo(MIN_PROGRESS_INTERVAL) < 0) {
+                        throw new ConfigException("'" + text + "' is too short: at least 100ms");
+                    }
+                    return interval;
+                });
+        return new AgentConfig.Limits(
+                number(Flag.MAX_TXN_OPS, 128, 1, 1_000_000),
+                number(Flag.MAX_REQUEST_BYTES, 1_572_864, 1, AgentConfig.Limits.LARGEST_REQUEST_BYTES),
+                // etcd's default is the largest unsigned 32-bit number, so that value must be accepted.
+                number(Flag.MAX_CONCURRENT_STREAMS, 20_000, 1, 0xFFFF_FFFFL),
+                new AgentConfig.Keepalive(
+                        duration(Flag.GRPC_KEEPALIVE_MIN_TIME, Duration.ofSeconds(5)),
+                        duration(Flag.GRPC_KEEPALIVE_INTERVAL, Duration.ofHours(2)),
+                        duration(Flag.GRPC_KEEPALIVE_TIMEOUT, Duration.ofSeconds(20))),
+                number(Flag.MAX_LEARNERS, 1, 1, 1_000),
+                quotaBytes,
+                Duration.ofMillis(5_000L + 2L * electionMs),
+                progress);
+    }
+
+    private Duration duration(Flag flag, Duration defaultValue) throws ConfigException {
+        return Values.read(settings.get(flag), defaultValue, Values::duration);
+    }
+
+    private int number(Flag flag, int defaultValue, long min, long max) throws ConfigException {
+        return Values.read(settings.get(flag), defaultValue, text ->
+                (int) Math.min(Values.number(text, min, max), Integer.MAX_VALUE));
+    }
+
+    private AutoCompaction autoCompaction() throws ConfigException {
+        String mode = Values.read(
+                settings.get(Flag.AUTO_COMPACTION_MODE),
+                "periodic",
+                text -> Values.word(text, "periodic", "revision", "0", "1"));
+        Settings.Setting retention = settings.get(Flag.AUTO_COMPACTION_RETENTION);
+        if (mode.equals("revision") || mode.equals("1")) {
+            // As in etcd, the default keeps all revisions.
+            long revisions = Values.read(retention, 0L, text -> Values.number(text, 0, Long.MAX_VALUE));
+            return new AutoCompaction(
+                    revisions == 0 ? AutoCompaction.Mode.OFF : AutoCompaction.Mode.REVISION, Duration.ZERO, revisions);
+        }
+        Duration kept = Values.read(retention, Duration.ofHours(1), text -> {
+            boolean hours = !text.isBlank() && text.strip().chars().allMatch(Character::isDigit);
+            return hours ? Duration.ofHours(Values.number(text, 0, 876_000)) : Values.duration(text);
+        });
+        return new AutoCompaction(kept.isZero() ? AutoCompaction.Mode.OFF : AutoCompaction.Mode.PERIODIC, kept, 0);
+    }
+
+    private static List<String> logOutputs(String text) throws ConfigException {
+        Set<String> outputs = new LinkedHashSet<>();
+        for (String output : Values.list(text)) {
+            if (output.equals("systemd/journal")) {
+                throw new ConfigException(
+                        "systemd/journal is not supported: use stderr, which systemd sends to the journal");
+            }
+            outputs.add(output.equals("default") ? "stderr" : output);
+        }
+        if (outputs.isEmpty()) {
+            throw new ConfigException("no output given: expected stderr, stdout or a file");
+        }
+        return List.copyOf(outputs);
+    }
+
+    private LogFormat logFormat() throws ConfigException {
+        // console is etcd's name for the text format.
+        return Values.read(
+                settings.get(Flag.LOG_FORMAT),
+                LogFormat.TEXT,
+                text -> Values.word(text, "text", "json", "console").equals("json") ? LogFormat.JSON : LogFormat.TEXT);
+    }
+
+    private LogLevel logLevel() throws ConfigException {
+        return Values.read(settings.get(Flag.LOG_LEVEL), LogLevel.INFO, text -> {
+            String word = Values.word(text, "debug", "info", "warn", "error", "dpanic", "panic", "fatal");
+            return switch (word) {
+                case "debug" -> LogLevel.DEBUG;
+                case "info" -> LogLevel.INFO;
+                case "warn" -> LogLevel.WARN;
+                default -> LogLevel.ERROR;
+            };
+        });
+    }
+
+    private static Set<String> hosts(String text) {
+        Set<String> hosts = new LinkedHashSet<>();
+        for (String host : Values.list(text)) {
+            hosts.add(host.toLowerCase(Locale.ROOT));
+        }
+        return hosts;
+    }
+}

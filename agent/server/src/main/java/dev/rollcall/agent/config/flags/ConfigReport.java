@@ -1,0 +1,33 @@
+package dev.rollcall.agent.config.flags;
+
+import java.util.EnumSet;
+import java.util.Map;
+import java.util.Set;
+
+/** Describes the flags that were set, without secrets, for support bundles. */
+final class ConfigReport {
+    /** Operators put passwords and tokens into these. Passwords of users and private keys are in files. */
+    private static final Set<Flag> HIDDEN = EnumSet.of(
+            Flag.INITIAL_CLUSTER_TOKEN,
+            Flag.DISCOVERY_TOKEN,
+            Flag.DISCOVERY_USER,
+            Flag.DISCOVERY_PASSWORD,
+            Flag.CHECK,
+            Flag.CHECK_HEADER,
+            Flag.SERVICE_META);
+
+    private ConfigReport() {}
+
+    /** Returns one line for each flag: how it was set, and its value. */
+    static String of(Settings settings) {
+        StringBuilder lines = new StringBuilder();
+        for (Map.Entry<Flag, Settings.Setting> flag : settings.given().entrySet()) {
+            String value = String.join(",", flag.getValue().values());
+            lines.append(flag.getValue().origin())
+                    .append('=')
+                    .append(HIDDEN.contains(flag.getKey()) ? "(hidden)" : value)
+                    .append('\n');
+        }
+        return lines.toString();
+    }
+}

@@ -1,0 +1,84 @@
+package dev.rollcall.agent.config.flags;
+
+import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.config.ConfigException;
+import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.agent.tls.TlsSettings;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Parses the flags of etcd's discovery protocol; see {@code server/etcdserver/api/v3discovery} in etcd. */
+final class DiscoveryFlags {
+    private DiscoveryFlags() {}
+
+    /** Returns null if the flags are not set. */
+    static AgentConfig.@Nullable DiscoveryService read(Settings settings) throws ConfigException {
+        Settings.Setting endpoints = settings.get(Flag.DISCOVERY_ENDPOINTS);
+        Settings.Setting token = settings.get(Flag.DISCOVERY_TOKEN);
+        if (endpoints == null && token == null) {
+            return null;
+        }
+        if (endpoints == null || token == null) {
+            throw new ConfigException("both --discovery-token and --discovery-endpoints must be set");
+        }
+        if (settings.has(Flag.INITIAL_CLUSTER)) {
+            throw endpoints.wrong("contradicts --" + Flag.INITIAL_CLUSTER.flag() + ": use one of them");
+        }
+        if (!token.value().matches("[^/\\s]+")) {
+            throw token.wrong("is not valid: use a word without '/'");
+        }
+        boolean skipVerification =
+                Values.read(settings.get(Flag.DISCOVERY_INSECURE_SKIP_TLS_VERIFY), false, Values::goBool);
+        boolean encrypted = skipVerification
+                || !Values.read(settings.get(Flag.DISCOVERY_INSECURE_TRANSPORT), true, Values::goBool)
+                || Stream.of(Flag.DISCOVERY_CACERT, Flag.DISCOVERY_CERT).anyMatch(settings::has);
+        List<String> urls = new ArrayList<>();
+        for (String url : Values.list(endpoints.value())) {
+            urls.add(Values.endpoint(encrypted && !url.contains("://") ? "https://" + url : url));
+        }
+        if (urls.isEmpty()) {
+            throw endpoints.wrong("has no URL");
+        }
+        boolean tls = urls.stream().anyMatch(url -> url.startsWith("https://"));
+        return new AgentConfig.DiscoveryService(
+                urls, token.value(), tls ? credentials(settings, skipVerification) : null, user(settings));
+    }
+
+    private static TlsCredentials credentials(Settings settings, boolean skipVerification) throws ConfigException {
+        String certificate = Values.read(settings.get(Flag.DISCOVERY_CERT), "", text -> text);
+        String key = Values.read(settings.get(Flag.DISCOVERY_KEY), "", text -> text);
+        if (certificate.isEmpty() != key.isEmpty()) {
+            throw new ConfigException("--discovery-cert and --discovery-key need each other");
+        }
+        Settings.Setting ca = settings.get(Flag.DISCOVERY_CACERT);
+        try {
+            return TlsCredentials.of(
+                    "discovery service",
+                    new TlsSettings(
+                            new TlsSettings.Files(
+                                    null,
+                                    certificate.isEmpty() ? null : new TlsSettings.KeyFiles(certificate, key),
+                                    ca == null ? null : ca.value(),
+                                    null),
+                            skipVerification ? TlsSettings.Verification.NONE : TlsSettings.Verification.OF_SERVERS,
+                            TlsSettings.Protocols.DEFAULT));
+        } catch (IOException e) {
+            throw new ConfigException("TLS: " + e.getMessage());
+        }
+    }
+
+    private static AgentConfig.@Nullable Credentials user(Settings settings) throws ConfigException {
+        String user = Values.read(settings.get(Flag.DISCOVERY_USER), "", text -> text);
+        String password = Values.read(settings.get(Flag.DISCOVERY_PASSWORD), "", text -> text);
+        if (user.isEmpty()) {
+            return null;
+        }
+        int colon = user.indexOf(':');
+        return password.isEmpty() && colon > 0
+                ? new AgentConfig.Credentials(user.substring(0, colon), user.substring(colon + 1))
+                : new AgentConfig.Credentials(user, password);
+    }
+}

@@ -1,0 +1,107 @@
+package dev.rollcall.agent.config.flags;
+
+import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.config.ConfigException;
+import dev.rollcall.registry.dns.DnsZone;
+import dev.rollcall.registry.model.DnsLabel;
+import dev.rollcall.registry.model.HostPort;
+import dev.rollcall.registry.model.InvalidServiceException;
+import io.netty.util.NetUtil;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+
+/** Parses the DNS flags. */
+final class DnsFlags {
+    private static final int DNS_PORT = 53;
+    /** One day. RFC 8767 recommends a cache limit of a week; endpoints change more often. */
+    private static final int MAX_TTL_SECONDS = 86_400;
+
+    private DnsFlags() {}
+
+    static AgentConfig.Dns read(Settings settings) throws ConfigException {
+        List<HostPort> listen = Values.read(settings.get(Flag.DNS_LISTEN), List.of(), DnsFlags::addresses);
+        Settings.Setting recursor = settings.get(Flag.DNS_RECURSOR);
+        List<HostPort> recursors = Values.read(recursor, List.of(), DnsFlags::recursors);
+        for (HostPort server : recursors) {
+            if (recursor != null && listen.contains(server)) {
+                throw recursor.wrong(server + " is the --dns-listen address of this agent: use another name server");
+            }
+        }
+        return new AgentConfig.Dns(
+                listen,
+                Values.read(settings.get(Flag.DNS_DOMAIN), DnsZone.DEFAULT_DOMAIN, DnsFlags::domain),
+                Values.read(settings.get(Flag.DNS_TTL), 0, DnsFlags::ttl),
+                recursors);
+    }
+
+    private static List<HostPort> addresses(String text) throws ConfigException {
+        Set<HostPort> addresses = new LinkedHashSet<>();
+        for (String address : Values.list(text)) {
+            try {
+                addresses.add(HostPort.parse(address));
+            } catch (InvalidServiceException e) {
+                throw new ConfigException(
+                        "'" + address + "' is not of the form address:port, such as 0.0.0.0:8600 or [::]:8600");
+            }
+        }
+        if (addresses.isEmpty()) {
+            throw new ConfigException("no address given: expected address:port");
+        }
+        // A socket bound to [::] also accepts IPv4.
+        addresses.removeIf(
+                address -> address.host().equals("0.0.0.0") && addresses.contains(new HostPort("::", address.port())));
+        return List.copyOf(addresses);
+    }
+
+    private static List<HostPort> recursors(String text) throws ConfigException {
+        List<HostPort> servers = new ArrayList<>();
+        for (String server : Values.list(text)) {
+            HostPort address;
+            try {
+                boolean bare = NetUtil.isValidIpV4Address(server) || NetUtil.isValidIpV6Address(server);
+                address = bare ? new HostPort(server, DNS_PORT) : HostPort.parse(server);
+            } catch (InvalidServiceException e) {
+                throw notAnAddress(server);
+            }
+            if (NetUtil.createByteArrayFromIpAddressString(address.host()) == null) {
+                throw notAnAddress(server);
+            }
+            servers.add(address);
+        }
+        if (servers.isEmpty()) {
+            throw new ConfigException("no name server given: expected an IP address");
+        }
+        return servers;
+    }
+
+    private static ConfigException notAnAddress(String server) {
+        return new ConfigException("'" + server + "' is not the IP address of a name server, such as 10.0.0.2:53");
+    }
+
+    private static String domain(String text) throws ConfigException {
+        String lower = text.strip().toLowerCase(Locale.ROOT);
+        String domain = lower.endsWith(".") ? lower.substring(0, lower.length() - 1) : lower;
+        boolean legal = domain.length() <= DnsZone.MAX_DOMAIN_LENGTH;
+        for (String label : domain.split("\\.", -1)) {
+            legal &= DnsLabel.isLegal(label);
+        }
+        if (!legal) {
+            throw new ConfigException("'" + text + "' is not a domain of at most " + DnsZone.MAX_DOMAIN_LENGTH
+                    + " characters, such as rollcall, consul or svc.example.com");
+        }
+        return domain;
+    }
+
+    private static int ttl(String text) throws ConfigException {
+        int seconds = Values.seconds(text);
+        if (seconds > MAX_TTL_SECONDS) {
+            throw new ConfigException("'" + text + "' is too long: at most "
+                    + Duration.ofSeconds(MAX_TTL_SECONDS).toHours() + "h");
+        }
+        return seconds;
+    }
+}

@@ -1,0 +1,140 @@
+package dev.rollcall.agent.config.flags;
+
+import dev.rollcall.agent.config.ConfigException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Flags of etcd that an agent does not implement. Flags without an effect on clients or operators are ignored; the others
+ * are refused with a reason. Names and defaults: etcd v3.4 to v3.7, {@code server/etcdmain/config.go} and {@code
+ * server/embed/config.go}.
+ */
+final class EtcdFlags {
+    private static final String DISCOVERY = "is not supported: use --initial-cluster or --discovery-endpoints";
+    private static final String LOG_DIR = "is not supported: the log is in --data-dir";
+    private static final String OLD_API = "is not supported: etcd's v2 API is not served";
+    private static final String ROTATION = "is not supported: let logrotate rotate the file, with copytruncate";
+    private static final String PROXY = "is not supported: use --join to start a forwarding agent";
+
+    /**
+     * A flag of etcd that an agent does not implement.
+     *
+     * @param name name without dashes
+     * @param bool whether the flag takes no separate value
+     * @param harmless values that request what an agent does anyway
+     * @param refusal reason to refuse the flag; null if it is ignored
+     */
+    record UnsupportedFlag(
+            String name,
+            boolean bool,
+            Set<String> harmless,
+            @Nullable String refusal) {}
+
+    /** Former names of flags that an agent implements. */
+    static final Map<String, Flag> RENAMED = Map.of(
+            "log-output", Flag.LOG_OUTPUTS,
+            "experimental-snapshot-catchup-entries", Flag.SNAPSHOT_CATCHUP_ENTRIES,
+            "experimental-snapshot-catch-up-entries", Flag.SNAPSHOT_CATCHUP_ENTRIES,
+            "experimental-watch-progress-notify-interval", Flag.WATCH_PROGRESS_NOTIFY_INTERVAL,
+            "experimental-peer-skip-client-san-verification", Flag.PEER_SKIP_CLIENT_SAN_VERIFICATION);
+
+    private static final Map<String, UnsupportedFlag> BY_NAME = new HashMap<>();
+
+    static {
+        // Storage and consistency checks.
+        ignore("max-snapshots max-wals backend-bbolt-freelist-type backend-batch-interval backend-batch-limit"
+                + " corrupt-check-time compact-hash-check-time compaction-batch-limit compaction-sleep-interval"
+                + " downgrade-check-time bootstrap-defrag-threshold-megabytes v2-deprecation feature-gates"
+                + " experimental-backend-bbolt-freelist-type experimental-corrupt-check-time"
+                + " experimental-compact-hash-check-time experimental-compaction-batch-limit"
+                + " experimental-compaction-sleep-interval experimental-downgrade-check-time"
+                + " experimental-bootstrap-defrag-threshold-megabytes");
+        ignoreBool(
+                "false",
+                "unsafe-no-fsync memory-mlock experimental-initial-corrupt-check"
+                        + " experimental-compact-hash-check-enabled experimental-enable-lease-checkpoint"
+                        + " experimental-enable-lease-checkpoint-persist experimental-memory-mlock"
+                        + " experimental-txn-mode-write-with-shared-buffer experimental-stop-grpc-service-on-defrag");
+        // Connections.
+        ignore("raft-read-timeout raft-write-timeout cors");
+        ignoreBool("false", "socket-reuse-port socket-reuse-address enable-grpc-gateway");
+        // Logs, metrics and traces.
+        ignore("log-package-levels warning-apply-duration"
+                + " warning-unary-request-duration distributed-tracing-address distributed-tracing-service-name"
+                + " distributed-tracing-instance-id distributed-tracing-sampling-rate"
+                + " experimental-warning-apply-duration experimental-warning-unary-request-duration"
+                + " experimental-distributed-tracing-address experimental-distributed-tracing-service-name"
+                + " experimental-distributed-tracing-instance-id experimental-distributed-tracing-sampling-rate");
+        ignoreBool(
+                "false", "enable-pprof debug enable-distributed-tracing" + " experimental-enable-distributed-tracing");
+        add(null, false, "logger", "zap");
+        add(null, false, "metrics", "basic");
+        // Always on in an agent.
+        ignoreBool("true", "pre-vote initial-election-tick-advance");
+        // Timeouts of discovery, and options of features that are refused themselves: the v2 proxy and log rotation.
+        ignore("discovery-dial-timeout"
+                + " discovery-request-timeout discovery-keepalive-time discovery-keepalive-timeout proxy-failure-wait"
+                + " proxy-refresh-interval proxy-dial-timeout proxy-write-timeout proxy-read-timeout"
+                + " log-rotation-config-json");
+        add(null, false, "discovery-fallback", "proxy", "exit");
+
+        refuse(DISCOVERY, "discovery discovery-srv discovery-srv-name discovery-proxy");
+        refuse(LOG_DIR, "wal-dir");
+        add(ROTATION, true, "enable-log-rotation", "false");
+        add(OLD_API, true, "enable-v2", "false");
+        refuse(OLD_API, "experimental-enable-v2v3");
+        add(PROXY, false, "proxy", "off");
+    }
+
+    private EtcdFlags() {}
+
+    /** The flag with this name, without dashes; null if it is not one of these. */
+    static @Nullable UnsupportedFlag named(String name) {
+        return BY_NAME.get(name);
+    }
+
+    /** All flags, used to find their environment variables. */
+    static Iterable<UnsupportedFlag> all() {
+        return List.copyOf(BY_NAME.values());
+    }
+
+    /**
+     * Checks the value of a flag that an agent does not implement.
+     *
+     * @param origin the flag or variable as it was given
+     * @return whether the value has no effect and the operator should be warned
+     * @throws ConfigException if the flag is refused
+     */
+    static boolean isIgnored(UnsupportedFlag unsupported, String origin, String value) throws ConfigException {
+        if (value.isBlank() || unsupported.harmless().contains(value)) {
+            return false;
+        }
+        if (unsupported.refusal() != null) {
+            throw new ConfigException(origin + " " + unsupported.refusal());
+        }
+        return true;
+    }
+
+    private static List<String> names(String names) {
+        return List.of(names.split(" ", -1));
+    }
+
+    private static void ignore(String names) {
+        names(names).forEach(name -> add(null, false, name));
+    }
+
+    private static void ignoreBool(String harmless, String names) {
+        names(names).forEach(name -> add(null, true, name, harmless));
+    }
+
+    private static void refuse(String why, String names) {
+        names(names).forEach(name -> add(why, false, name));
+    }
+
+    private static void add(@Nullable String refusal, boolean bool, String name, String... harmless) {
+        BY_NAME.put(name, new UnsupportedFlag(name, bool, Set.of(harmless), refusal));
+    }
+}

@@ -1,0 +1,120 @@
+package dev.rollcall.agent.config.flags;
+
+import java.util.Locale;
+
+/** Formats the flag table for {@code --help} and {@code docs/flags.md}. */
+public final class FlagHelp {
+    private FlagHelp() {}
+
+    /** The flags as plain text, one or two lines each, by section. */
+    public static String text() {
+        StringBuilder text = new StringBuilder(8_192);
+        for (Flag.Section section : Flag.Section.values()) {
+            text.append('\n').append(section.title()).append(" flags:\n");
+            for (Flag flag : Flag.values()) {
+                if (flag.section() == section) {
+                    String head = "--" + flag.flag() + " " + flag.placeholder();
+                    String line = String.format(Locale.ROOT, "  %-42s %s", head, defaultText(flag));
+                    text.append(line.stripTrailing()).append('\n');
+                    text.append("      ")
+                            .append(flag.meaning())
+                            .append(repeatedNote(flag))
+                            .append('\n');
+                }
+            }
+        }
+        return text.toString();
+    }
+
+    /** The flags as a Markdown page. */
+    public static String markdown() {
+        StringBuilder page = new StringBuilder(16_384);
+        page.append("""
+                # Flags of an agent
+
+                `-name x`, `--name x` and `--name=x` are equivalent. A flag overrides its variable `ROLLCALL_<NAME>`, which
+                overrides `ETCD_<NAME>`; the latter is only read for flags that etcd has. Durations need a unit: `500ms`, `10s`,
+                `1h30m`. Empty variables are ignored. An empty flag, such as `--log-level=`, means the default if etcd accepts it.
+
+                Other flags of etcd are refused with a reason, or ignored with a warning if they have no effect in Rollcall. A TLS
+                flag that would have no effect is an error, so that an agent never starts less secure than configured.
+
+                Exit codes: 2 for invalid flags, variables and configuration files, 1 for all other errors.
+
+                This page is generated from the source code of the agent.
+                """);
+        for (Flag.Section section : Flag.Section.values()) {
+            page.append("\n## ").append(section.title()).append("\n\n");
+            page.append("| Flag | Variable | Default | Meaning |\n|---|---|---|---|\n");
+            for (Flag flag : Flag.values()) {
+                if (flag.section() == section) {
+                    page.append("| `--")
+                            .append(flag.flag())
+                            .append(' ')
+                            .append(cell(flag.placeholder()))
+                            .append("` | `ROLLCALL_")
+                            .append(flag.environment())
+                            .append(flag.etcd() ? "`, `ETCD_" + flag.environment() : "")
+                            .append("` | ")
+                            .append(flag.defaultText().isEmpty() ? "" : "`" + cell(flag.defaultText()) + "`")
+                            .append(" | ")
+                            .append(cell(flag.meaning()))
+                            .append(repeatedNote(flag))
+                            .append(" |\n");
+                }
+            }
+        }
+        page.append("""
+
+                The variables of service flags are `ROLLCALL_APP_*`. `ROLLCALL_SERVICE_*` is never read, because Kubernetes injects
+                such variables for a Service named rollcall. `*_PORT` values that begin with `tcp://` are ignored for the same reason.
+
+                ## Configuration file
+
+                `--config-file` reads a file in the format of etcd's `etcd.conf.yml`: the flag names above are the keys, and TLS flags
+                are in the sections `client-transport-security` and `peer-transport-security`. All other flags and variables are
+                ignored. As in etcd, durations can be integers in nanoseconds: `grpc-keepalive-interval: 7200000000000`. A key without
+                a value means the default. Unknown keys are errors.
+
+                ## Log files
+
+                Log files are appended to and stay open: rotate them with logrotate and its option `copytruncate`.
+                `--enable-log-rotation` is refused. A blocked output delays neither the agent nor the other outputs; its lines are
+                dropped and counted.
+
+                ## Services file
+
+                ```yaml
+                services:
+                  - name: orders
+                    port: 8080
+                    zone: eu-1
+                    tags: [blue]
+                    meta: {version: "7"}
+                    ttl: 10s
+                    checks:
+                      - http: http://127.0.0.1:8080/healthz
+                        interval: 2s
+                        timeout: 1s
+                        rise: 2
+                        fall: 3
+                ```
+
+                `name` and `port` are required. `id`, `address` and `weight` are also supported. Unknown keys are errors.
+                A check with an `https://` URL can have `ca-file: FILE` or `tls-verify: false`, like the flags above.
+                """);
+        return page.toString();
+    }
+
+    private static String repeatedNote(Flag flag) {
+        return flag.repeated() ? " Can be repeated; the variable takes a comma-separated list." : "";
+    }
+
+    private static String defaultText(Flag flag) {
+        return flag.defaultText().isEmpty() ? "" : "(" + flag.defaultText() + ")";
+    }
+
+    private static String cell(String text) {
+        return text.replace("|", "\\|");
+    }
+}

@@ -1,0 +1,226 @@
+package dev.rollcall.agent.config.flags;
+
+import dev.rollcall.agent.config.ConfigException;
+import dev.rollcall.registry.model.CheckAction;
+import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.CheckTls;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.StatusCodes;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the services to register, from the service flags or from the services file. */
+final class ServiceFlags {
+    private static final List<Flag> CHECK_FLAGS = List.of(
+            Flag.CHECK_INTERVAL,
+            Flag.CHECK_TIMEOUT,
+            Flag.CHECK_RISE,
+            Flag.CHECK_FALL,
+            Flag.CHECK_CA_FILE,
+            Flag.CHECK_TLS_VERIFY,
+            Flag.CHECK_HEADER,
+            Flag.CHECK_STATUS);
+
+    private final Settings settings;
+    private final @Nullable String defaultAddress;
+
+    private ServiceFlags(Settings settings, @Nullable String defaultAddress) {
+        this.settings = settings;
+        this.defaultAddress = defaultAddress;
+    }
+
+    /**
+     * Reads the services.
+     *
+     * @param defaultAddress address of services that do not set one; null if it is not known yet
+     */
+    static List<ServiceDefinition> read(Settings settings, @Nullable String defaultAddress) throws ConfigException {
+        return new ServiceFlags(settings, defaultAddress).services();
+    }
+
+    private List<ServiceDefinition> services() throws ConfigException {
+        Settings.Setting service = settings.get(Flag.SERVICE);
+        Settings.Setting file = settings.get(Flag.SERVICES_FILE);
+        if (service == null) {
+            requireNoServiceFlags();
+            return file == null
+                    ? List.of()
+                    : distinct(Values.read(file, List.of(), name -> ServicesFile.read(Path.of(name), defaultAddress)));
+        }
+        if (file != null) {
+            throw new ConfigException(
+                    service.origin() + " and " + file.origin() + " cannot be combined: put the service into the file");
+        }
+        return List.of(fromFlags(service));
+    }
+
+    private void requireNoServiceFlags() throws ConfigException {
+        for (Map.Entry<Flag, Settings.Setting> given : settings.given().entrySet()) {
+            if (given.getKey().ofService()) {
+                throw new ConfigException(given.getValue().origin() + " describes a service: name it with --service"
+                        + " (or ROLLCALL_APP_NAME)");
+            }
+        }
+    }
+
+    private ServiceDefinition fromFlags(Settings.Setting name) throws ConfigException {
+        Settings.Setting port = settings.get(Flag.SERVICE_PORT);
+        if (port == null) {
+            throw name.wrong("a service needs its port: add --service-port (or ROLLCALL_APP_PORT)");
+        }
+        try {
+            ServiceDefinition.Builder service = ServiceDefinition.named(name.value())
+                    .port(Values.read(port, 0, text -> (int) Values.number(text, 1, 65_535)))
+                    .id(text(Flag.SERVICE_ID, null))
+                    .address(text(Flag.SERVICE_ADDRESS, defaultAddress))
+                    .zone(Values.read(settings.get(Flag.SERVICE_ZONE), "", text -> text))
+                    .weight(Values.read(settings.get(Flag.SERVICE_WEIGHT), ServiceDefinition.DEFAULT_WEIGHT, text ->
+                            (int) Values.number(text, 1, 65_535)))
+                    .ttl(Duration.ofSeconds(Values.read(
+                            settings.get(Flag.TTL), ServiceDefinition.DEFAULT_TTL_SECONDS, Values::seconds)));
+            labels(service);
+            checks().forEach(service::check);
+            return service.build();
+        } catch (InvalidServiceException e) {
+            throw new ConfigException(name.origin() + " " + name.value() + ": " + e.getMessage());
+        }
+    }
+
+    private void labels(ServiceDefinition.Builder service) throws ConfigException {
+        Settings.Setting tags = settings.get(Flag.SERVICE_TAG);
+        if (tags != null) {
+            tags.values().forEach(service::tag);
+        }
+        Settings.Setting meta = settings.get(Flag.SERVICE_META);
+        if (meta != null) {
+            for (String text : meta.values()) {
+                Map.Entry<String, String> pair;
+                try {
+                    pair = Values.pair(text);
+                } catch (ConfigException e) {
+                    throw meta.wrong(e.line());
+                }
+                service.meta(pair.getKey(), pair.getValue());
+            }
+        }
+    }
+
+    private List<CheckDefinition> checks() throws ConfigException {
+        Settings.Setting given = settings.get(Flag.CHECK);
+        if (given == null) {
+            for (Flag flag : CHECK_FLAGS) {
+                Settings.Setting option = settings.get(flag);
+                if (option != null) {
+                    throw option.wrong("describes a check: add --check (or ROLLCALL_APP_CHECK)");
+                }
+            }
+            return List.of();
+        }
+        List<CheckAction> actions = new ArrayList<>();
+        for (String text : given.values()) {
+            try {
+                actions.add(CheckConfig.parse(text));
+            } catch (InvalidServiceException | ConfigException e) {
+                throw given.wrong(String.valueOf(e.getMessage()));
+            }
+        }
+        List<CheckDefinition> checks = new ArrayList<>();
+        try {
+            for (CheckAction action : withHttpOptions(withTls(actions))) {
+                CheckDefinition.Builder check = CheckDefinition.of(action);
+                CheckDefinition defaults = check.build();
+                checks.add(check.interval(duration(Flag.CHECK_INTERVAL, defaults.interval()))
+                        .timeout(duration(Flag.CHECK_TIMEOUT, defaults.timeout()))
+                        .rise(count(Flag.CHECK_RISE, defaults.rise()))
+                        .fall(count(Flag.CHECK_FALL, defaults.fall()))
+                        .build());
+            }
+        } catch (InvalidServiceException e) {
+            throw given.wrong(String.valueOf(e.getMessage()));
+        }
+        return checks;
+    }
+
+    /** Applies the TLS flags to the checks that use TLS. If there is none, they are an error. */
+    private List<CheckAction> withTls(List<CheckAction> actions) throws ConfigException {
+        Settings.Setting caFile = settings.get(Flag.CHECK_CA_FILE);
+        String authorities = caFile == null ? null : Values.read(caFile, "", Values::caFile);
+        CheckTls tls = new CheckTls(authorities, Values.read(settings.get(Flag.CHECK_TLS_VERIFY), true, Values::bool));
+        if (tls.equals(CheckTls.DEFAULT)) {
+            return actions;
+        }
+        boolean any = actions.stream().anyMatch(action -> action.tls() != null);
+        return actions.stream()
+                .map(action -> any && action.tls() == null ? action : action.withTls(tls))
+                .toList();
+    }
+
+    private List<CheckAction> withHttpOptions(List<CheckAction> actions) throws ConfigException {
+        Settings.Setting given = settings.get(Flag.CHECK_HEADER);
+        Settings.Setting status = settings.get(Flag.CHECK_STATUS);
+        if (given == null && status == null) {
+            return actions;
+        }
+        if (actions.stream().noneMatch(CheckAction.Http.class::isInstance)) {
+            throw new ConfigException("--check-header and --check-status are for http:// and https:// checks");
+        }
+        Map<String, List<String>> headers = given == null ? Map.of() : headers(given);
+        StatusCodes passing =
+                status == null ? StatusCodes.SUCCESS : Values.read(status, StatusCodes.SUCCESS, StatusCodes::parse);
+        return actions.stream()
+                .map(action -> action instanceof CheckAction.Http http
+                        ? new CheckAction.Http(
+                                http.url(), http.method(), headers, http.body(), passing, false, http.tls())
+                        : action)
+                .toList();
+    }
+
+    private static Map<String, List<String>> headers(Settings.Setting given) throws ConfigException {
+        Map<String, List<String>> headers = new LinkedHashMap<>();
+        for (String header : given.values()) {
+            int colon = header.indexOf(':');
+            if (colon < 1) {
+                // The message must not contain the value, which can be a secret.
+                throw new ConfigException(given.origin() + ": a header is not of the form 'Name: value'");
+            }
+            headers.computeIfAbsent(header.substring(0, colon).strip(), name -> new ArrayList<>())
+                    .add(header.substring(colon + 1).strip());
+        }
+        return headers;
+    }
+
+    private @Nullable String text(Flag flag, @Nullable String defaultValue) {
+        Settings.Setting given = settings.get(flag);
+        return given == null ? defaultValue : given.value();
+    }
+
+    private Duration duration(Flag flag, Duration defaultValue) throws ConfigException {
+        return Values.read(settings.get(flag), defaultValue, Values::duration);
+    }
+
+    private int count(Flag flag, int defaultValue) throws ConfigException {
+        return Values.read(settings.get(flag), defaultValue, text -> (int) Values.number(text, 1, 100));
+    }
+
+    /** Two instances with the same ID would overwrite each other's key. */
+    private static List<ServiceDefinition> distinct(List<ServiceDefinition> services) throws ConfigException {
+        List<String> seen = new ArrayList<>();
+        for (ServiceDefinition service : services) {
+            String host = service.address() == null ? "this host" : service.address();
+            String id = service.id() == null ? host + ":" + service.port() : service.id();
+            String key = service.name() + " " + id;
+            if (seen.contains(key)) {
+                throw new ConfigException("service " + service.name() + " is given twice as " + id
+                        + ": give each instance an id of its own");
+            }
+            seen.add(key);
+        }
+        return services;
+    }
+}

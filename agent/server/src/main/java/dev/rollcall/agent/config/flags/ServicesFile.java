@@ -1,0 +1,162 @@
+package dev.rollcall.agent.config.flags;
+
+import dev.rollcall.agent.config.ConfigException;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.ServiceDefinition;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Parses the YAML file of {@code --services-file}: {@code services: [{name, port, id, address, zone, weight, tags, meta,
+ * ttl, checks: [..]}]}, see {@link CheckConfig}. Errors name line and column, and unknown keys are errors.
+ */
+final class ServicesFile {
+    private static final List<String> SERVICE_KEYS =
+            List.of("name", "id", "address", "port", "zone", "weight", "tags", "meta", "ttl", "checks");
+
+    private final @Nullable String defaultAddress;
+
+    private ServicesFile(@Nullable String defaultAddress) {
+        this.defaultAddress = defaultAddress;
+    }
+
+    /**
+     * Reads a file.
+     *
+     * @param defaultAddress address of services that do not set one; null if it is not known yet
+     */
+    static List<ServiceDefinition> read(Path file, @Nullable String defaultAddress) throws ConfigException {
+        String text = Values.file(file);
+        try {
+            return new ServicesFile(defaultAddress).services(YamlNode.parse(text));
+        } catch (ConfigException e) {
+            throw new ConfigException(file + ": " + e.line());
+        }
+    }
+
+    private List<ServiceDefinition> services(@Nullable YamlNode root) throws ConfigException {
+        List<ServiceDefinition> services = new ArrayList<>();
+        if (root == null) {
+            return services;
+        }
+        for (YamlNode.Entry entry : mapping(root, "the file").entries().values()) {
+            if (!entry.key().equals("services")) {
+                throw unknown(entry, List.of("services"));
+            }
+            for (YamlNode item : sequence(entry.value(), "services")) {
+                services.add(service(mapping(item, "a service")));
+            }
+        }
+        return services;
+    }
+
+    private ServiceDefinition service(YamlNode.Mapping mapping) throws ConfigException {
+        requireKnown(mapping, SERVICE_KEYS);
+        YamlNode.Entry name = required(mapping, "name");
+        YamlNode.Entry port = required(mapping, "port");
+        try {
+            ServiceDefinition.Builder service =
+                    ServiceDefinition.named(text(name)).address(defaultAddress);
+            service.port(read(port, text -> (int) Values.number(text, 1, 65_535)));
+            for (YamlNode.Entry entry : mapping.entries().values()) {
+                apply(service, entry);
+            }
+            return service.build();
+        } catch (InvalidServiceException e) {
+            throw new ConfigException(mapping.place() + ": " + e.getMessage());
+        }
+    }
+
+    private static void apply(ServiceDefinition.Builder service, YamlNode.Entry entry) throws ConfigException {
+        switch (entry.key()) {
+            case "name", "port" -> {
+                // Already read: the builder needs them.
+            }
+            case "id" -> service.id(text(entry));
+            case "address" -> service.address(text(entry));
+            case "zone" -> service.zone(text(entry));
+            case "weight" -> service.weight(read(entry, text -> (int) Values.number(text, 1, 65_535)));
+            case "ttl" -> service.ttl(Duration.ofSeconds(read(entry, text -> (long) Values.seconds(text))));
+            case "tags" -> {
+                for (YamlNode tag : sequence(entry.value(), "tags")) {
+                    service.tag(scalar(tag, "a tag"));
+                }
+            }
+            case "meta" -> {
+                for (YamlNode.Entry meta :
+                        mapping(entry.value(), "meta").entries().values()) {
+                    service.meta(meta.key(), scalar(meta.value(), meta.key()));
+                }
+            }
+            case "checks" -> {
+                List<YamlNode> checks = sequence(entry.value(), "checks");
+                if (checks.isEmpty()) {
+                    service.withoutPortCheck();
+                }
+                for (YamlNode check : checks) {
+                    service.check(CheckConfig.parse(mapping(check, "a check")));
+                }
+            }
+            default -> throw unknown(entry, SERVICE_KEYS);
+        }
+    }
+
+    private static YamlNode.Entry required(YamlNode.Mapping mapping, String key) throws ConfigException {
+        YamlNode.Entry entry = mapping.entries().get(key);
+        if (entry == null) {
+            throw new ConfigException(mapping.place() + ": this service has no '" + key + "'");
+        }
+        return entry;
+    }
+
+    static <T> T read(YamlNode.Entry entry, Values.Reader<T> reader) throws ConfigException {
+        String text = text(entry);
+        try {
+            return reader.read(text);
+        } catch (ConfigException e) {
+            throw new ConfigException(entry.value().place() + ": " + entry.key() + ": " + e.line());
+        }
+    }
+
+    static String text(YamlNode.Entry entry) throws ConfigException {
+        return scalar(entry.value(), entry.key());
+    }
+
+    static String scalar(YamlNode node, String what) throws ConfigException {
+        if (node instanceof YamlNode.Scalar scalar && !scalar.text().isBlank()) {
+            return scalar.text();
+        }
+        throw new ConfigException(node.place() + ": " + what + " needs a value");
+    }
+
+    private static List<YamlNode> sequence(YamlNode node, String what) throws ConfigException {
+        if (node instanceof YamlNode.Sequence sequence) {
+            return sequence.items();
+        }
+        throw new ConfigException(node.place() + ": " + what + " must be a list");
+    }
+
+    static YamlNode.Mapping mapping(YamlNode node, String what) throws ConfigException {
+        if (node instanceof YamlNode.Mapping mapping) {
+            return mapping;
+        }
+        throw new ConfigException(node.place() + ": " + what + " must be a mapping of keys to values");
+    }
+
+    /** Runs before the check for missing keys, because a misspelt key causes both errors and this one is the cause. */
+    static void requireKnown(YamlNode.Mapping mapping, List<String> known) throws ConfigException {
+        for (YamlNode.Entry entry : mapping.entries().values()) {
+            if (!known.contains(entry.key())) {
+                throw unknown(entry, known);
+            }
+        }
+    }
+
+    private static ConfigException unknown(YamlNode.Entry entry, List<String> known) {
+        return new ConfigException(
+                entry.place() + ": unknown key '" + entry.key() + "', known are " + String.join(", ", known));
+    }
+}

@@ -1,0 +1,306 @@
+package dev.rollcall.agent.config.flags;
+
+import dev.rollcall.agent.config.ConfigException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** The raw flag values from the command line, the environment or a configuration file. */
+final class Settings {
+    /**
+     * The value of a flag and where it was set.
+     *
+     * @param values at least one; exactly one unless the flag can be repeated
+     * @param origin the flag or variable as the operator wrote it: {@code --name} or {@code ROLLCALL_NAME}
+     * @param onStartLine set by a flag or file rather than by a variable
+     */
+    record Setting(List<String> values, String origin, boolean onStartLine) {
+        /** The effective value: the last one. */
+        String value() {
+            return values.get(values.size() - 1);
+        }
+
+        ConfigException wrong(String what) {
+            return new ConfigException(origin + ": " + what);
+        }
+    }
+
+    /** Flags for which etcd accepts an empty value as the default. It refuses an empty value for all others. */
+    private static final Set<Flag> DEFAULT_IF_EMPTY = EnumSet.of(
+            Flag.CONFIG_FILE,
+            Flag.LISTEN_CLIENT_URLS,
+            Flag.ADVERTISE_CLIENT_URLS,
+            Flag.LISTEN_CLIENT_HTTP_URLS,
+            Flag.LISTEN_METRICS_URLS,
+            Flag.HOST_WHITELIST,
+            Flag.DATA_DIR,
+            Flag.LISTEN_PEER_URLS,
+            Flag.INITIAL_ADVERTISE_PEER_URLS,
+            Flag.AUTO_COMPACTION_RETENTION,
+            Flag.CERT_FILE,
+            Flag.KEY_FILE,
+            Flag.TRUSTED_CA_FILE,
+            Flag.CLIENT_CERT_ALLOWED_CN,
+            Flag.CLIENT_CERT_ALLOWED_HOSTNAME,
+            Flag.CLIENT_CRL_FILE,
+            Flag.CLIENT_CERT_FILE,
+            Flag.CLIENT_KEY_FILE,
+            Flag.PEER_CERT_FILE,
+            Flag.PEER_KEY_FILE,
+            Flag.PEER_TRUSTED_CA_FILE,
+            Flag.PEER_CERT_ALLOWED_CN,
+            Flag.PEER_CERT_ALLOWED_HOSTNAME,
+            Flag.PEER_CRL_FILE,
+            Flag.PEER_CLIENT_CERT_FILE,
+            Flag.PEER_CLIENT_KEY_FILE,
+            Flag.CIPHER_SUITES,
+            Flag.TLS_MIN_VERSION,
+            Flag.TLS_MAX_VERSION,
+            Flag.LOG_FORMAT,
+            Flag.LOG_LEVEL);
+
+    private final Map<Flag, Setting> given = new EnumMap<>(Flag.class);
+    private final List<String> warnings = new ArrayList<>();
+    private final List<String> ignoredFlags = new ArrayList<>();
+
+    private Settings() {}
+
+    /**
+     * Reads the flags.
+     *
+     * @param args command line without the command
+     * @param environment environment of the process
+     */
+    static Settings read(List<String> args, Map<String, String> environment) throws ConfigException {
+        Settings settings = new Settings();
+        Set<String> etcdFlagsOnLine = settings.readArguments(args);
+        settings.readEnvironment(environment, etcdFlagsOnLine);
+        // After reading the environment, since an empty flag takes precedence over its variable.
+        settings.given
+                .entrySet()
+                .removeIf(each -> DEFAULT_IF_EMPTY.contains(each.getKey())
+                        && each.getValue().value().isEmpty());
+        Setting file = settings.get(Flag.CONFIG_FILE);
+        return file == null ? settings : ofFile(file, settings);
+    }
+
+    /** Reads the configuration file, which replaces all other sources, as in etcd. */
+    private static Settings ofFile(Setting file, Settings others) throws ConfigException {
+        Settings settings = new Settings();
+        ConfigFile.read(Path.of(file.value()), settings);
+        List<String> ignored = new ArrayList<>(others.ignoredFlags);
+        others.given.forEach((flag, setting) -> {
+            if (flag != Flag.CONFIG_FILE) {
+                ignored.add(setting.origin());
+            }
+        });
+        if (!ignored.isEmpty()) {
+            settings.warnings.add("ignored because of " + file.origin() + ": " + String.join(", ", ignored));
+        }
+        return settings;
+    }
+
+    /** Whether the environment sets any flag, so that a start without arguments runs an agent. */
+    static boolean setsAnyFlag(Map<String, String> environment) {
+        for (Flag flag : Flag.values()) {
+            if (variable(flag, environment) != null) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @Nullable
+    Setting get(Flag flag) {
+        return given.get(flag);
+    }
+
+    boolean has(Flag flag) {
+        return given.containsKey(flag);
+    }
+
+    /** The flags that were set, in the order of the table. */
+    Map<Flag, Setting> given() {
+        return given;
+    }
+
+    /** Warnings to log at startup. */
+    List<String> warnings() {
+        List<String> all = new ArrayList<>(warnings);
+        if (!ignoredFlags.isEmpty()) {
+            all.add("ignored etcd flags that have no effect in Rollcall: " + String.join(", ", ignoredFlags));
+        }
+        return all;
+    }
+
+    /**
+     * Sets a value from a file.
+     *
+     * @param name flag name without dashes
+     * @param origin what the operator wrote, and where
+     * @param values empty if the key has no value
+     * @return false if neither an agent nor etcd has this flag
+     */
+    boolean set(String name, String origin, List<String> values) throws ConfigException {
+        Flag flag = flag(name);
+        EtcdFlags.UnsupportedFlag unsupported = EtcdFlags.named(name);
+        if (flag == Flag.CONFIG_FILE || (flag == null && unsupported == null)) {
+            return false;
+        }
+        if (flag != null && !values.isEmpty()) {
+            List<String> joined = flag.repeated() ? values : List.of(String.join(",", values));
+            given.put(flag, new Setting(List.copyOf(joined), origin, true));
+        } else if (unsupported != null) {
+            ignoreOrRefuse(unsupported, origin, String.join(",", values));
+        }
+        return true;
+    }
+
+    /** The flag with this current or former name, without dashes; null if an agent does not have it. */
+    static @Nullable Flag flag(String name) {
+        Flag flag = Flag.named(name);
+        return flag == null ? EtcdFlags.RENAMED.get(name) : flag;
+    }
+
+    private Set<String> readArguments(List<String> args) throws ConfigException {
+        Set<String> etcdFlagsOnLine = new TreeSet<>();
+        int at = 0;
+        while (at < args.size()) {
+            String arg = args.get(at);
+            at++;
+            if (!arg.startsWith("-") || arg.equals("-") || arg.equals("--")) {
+                throw new ConfigException("unexpected argument '" + arg + "': an agent takes only flags, see --help");
+            }
+            String body = arg.substring(arg.startsWith("--") ? 2 : 1);
+            int equals = body.indexOf('=');
+            String name = equals < 0 ? body : body.substring(0, equals);
+            @Nullable String value = equals < 0 ? null : body.substring(equals + 1);
+            Flag flag = flag(name);
+            EtcdFlags.UnsupportedFlag unsupported = flag == null ? EtcdFlags.named(name) : null;
+            if (flag == null && unsupported == null) {
+                throw new ConfigException("unknown flag --" + name + ": " + hint(name, "--"));
+            }
+            if (value == null && (flag == null ? unsupported != null && unsupported.bool() : flag.bool())) {
+                value = "true";
+            }
+            if (value == null) {
+                if (at == args.size() || isFlag(args.get(at))) {
+                    throw new ConfigException("--" + name + " needs a value");
+                }
+                value = args.get(at);
+                at++;
+            }
+            if (flag != null) {
+                put(flag, "--" + name, value);
+            } else if (unsupported != null) {
+                etcdFlagsOnLine.add(name);
+                ignoreOrRefuse(unsupported, "--" + name, value);
+            }
+        }
+        return etcdFlagsOnLine;
+    }
+
+    private void put(Flag flag, String origin, String value) {
+        Setting before = given.get(flag);
+        List<String> values = new ArrayList<>();
+        if (flag.repeated() && before != null) {
+            values.addAll(before.values());
+        }
+        values.add(value);
+        given.put(flag, new Setting(List.copyOf(values), origin, true));
+    }
+
+    private void ignoreOrRefuse(EtcdFlags.UnsupportedFlag unsupported, String origin, String value)
+            throws ConfigException {
+        String read = value;
+        if (unsupported.bool()) {
+            try {
+                read = value.isBlank() ? "" : Boolean.toString(Values.goBool(value));
+            } catch (ConfigException e) {
+                throw new ConfigException(origin + ": " + e.line());
+            }
+        }
+        if (EtcdFlags.isIgnored(unsupported, origin, read)) {
+            ignoredFlags.add(origin);
+        }
+    }
+
+    private void readEnvironment(Map<String, String> environment, Set<String> etcdFlagsOnLine) throws ConfigException {
+        for (Flag flag : Flag.values()) {
+            @Nullable String variable = given.containsKey(flag) ? null : variable(flag, environment);
+            if (variable != null) {
+                String value = String.valueOf(environment.get(variable));
+                List<String> values = flag.repeated() ? Values.list(value) : List.of(value);
+                if (!values.isEmpty()) {
+                    given.put(flag, new Setting(values, variable, false));
+                }
+            }
+        }
+        EtcdFlags.RENAMED.forEach((name, flag) -> {
+            @Nullable String variable = variable(environmentName(name), true, environment);
+            if (variable != null && !given.containsKey(flag)) {
+                given.put(flag, new Setting(List.of(String.valueOf(environment.get(variable))), variable, false));
+            }
+        });
+        List<String> found = new ArrayList<>();
+        for (EtcdFlags.UnsupportedFlag unsupported : EtcdFlags.all()) {
+            @Nullable String variable = variable(environmentName(unsupported.name()), true, environment);
+            if (variable != null && !etcdFlagsOnLine.contains(unsupported.name())) {
+                found.add(unsupported.name());
+            }
+        }
+        found.sort(null);
+        for (String name : found) {
+            EtcdFlags.UnsupportedFlag unsupported = EtcdFlags.named(name);
+            @Nullable String variable = variable(environmentName(name), true, environment);
+            if (unsupported != null && variable != null) {
+                ignoreOrRefuse(unsupported, variable, String.valueOf(environment.get(variable)));
+            }
+        }
+    }
+
+    private static @Nullable String variable(Flag flag, Map<String, String> environment) {
+        return variable(flag.environment(), flag.etcd(), environment);
+    }
+
+    private static @Nullable String variable(String tail, boolean etcd, Map<String, String> environment) {
+        for (String prefix : etcd ? List.of("ROLLCALL_", "ETCD_") : List.of("ROLLCALL_")) {
+            String value = environment.get(prefix + tail);
+            // Kubernetes injects PORT variables of this form for a Service named rollcall or rollcall-*.
+            boolean injected = value != null && tail.endsWith("_PORT") && value.startsWith("tcp://");
+            if (value != null && !value.isBlank() && !injected) {
+                return prefix + tail;
+            }
+        }
+        return null;
+    }
+
+    private static String environmentName(String flag) {
+        return flag.toUpperCase(Locale.ROOT).replace('-', '_');
+    }
+
+    private static boolean isFlag(String arg) {
+        return arg.startsWith("--") && Flag.named(arg.substring(2).split("=", 2)[0]) != null;
+    }
+
+    /** A suggestion for an unknown flag name. */
+    static String hint(String name, String dashes) {
+        String nearest = "";
+        int best = 3;
+        for (Flag flag : Flag.values()) {
+            int distance = Values.editDistance(name, flag.flag());
+            if (distance < best) {
+                best = distance;
+                nearest = flag.flag();
+            }
+        }
+        return nearest.isEmpty() ? "see --help" : "did you mean " + dashes + nearest + "?";
+    }
+}

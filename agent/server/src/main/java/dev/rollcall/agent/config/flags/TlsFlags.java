@@ -1,0 +1,360 @@
+package dev.rollcall.agent.config.flags;
+
+import dev.rollcall.agent.config.HttpUrl;
+import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.config.ConfigException;
+import dev.rollcall.agent.config.ConfiguredRole;
+import dev.rollcall.agent.config.UnixSocketUrl;
+import dev.rollcall.agent.net.HostAddress;
+import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.agent.tls.TlsSettings;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Parses the TLS flags and reads their files. Refuses settings that would have no effect, so that an agent never starts less
+ * secure than configured.
+ */
+final class TlsFlags {
+    private static final List<String> VERSIONS = List.of("TLS1.2", "TLS1.3");
+    private static final List<String> TLS_1_3_SUITES =
+            List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
+    /** Names that etcd accepts without their last part. */
+    private static final Set<String> SHORT_SUITES =
+            Set.of("TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305", "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305");
+
+    /** Files of {@code --certs-dir}. */
+    private static final Map<Flag, String> FILES = Map.of(
+            Flag.CERT_FILE, "server.crt",
+            Flag.KEY_FILE, "server.key",
+            Flag.TRUSTED_CA_FILE, "ca.crt",
+            Flag.JOIN_CA_FILE, "ca.crt",
+            Flag.PEER_CERT_FILE, "peer.crt",
+            Flag.PEER_KEY_FILE, "peer.key",
+            Flag.PEER_TRUSTED_CA_FILE, "peer-ca.crt");
+
+    private static final Port CLIENT_PORT = new Port(
+            "client port",
+            Flag.CERT_FILE,
+            Flag.KEY_FILE,
+            Flag.TRUSTED_CA_FILE,
+            Flag.CLIENT_CERT_AUTH,
+            Flag.CLIENT_CERT_ALLOWED_CN,
+            Flag.CLIENT_CERT_ALLOWED_HOSTNAME,
+            Flag.CLIENT_CRL_FILE,
+            Flag.AUTO_TLS);
+    private static final Port PEER_PORT = new Port(
+            "peer port",
+            Flag.PEER_CERT_FILE,
+            Flag.PEER_KEY_FILE,
+            Flag.PEER_TRUSTED_CA_FILE,
+            Flag.PEER_CLIENT_CERT_AUTH,
+            Flag.PEER_CERT_ALLOWED_CN,
+            Flag.PEER_CERT_ALLOWED_HOSTNAME,
+            Flag.PEER_CRL_FILE,
+            Flag.PEER_AUTO_TLS);
+
+    private final Settings settings;
+    private final List<String> warnings;
+    private final TlsSettings.Protocols protocols;
+    private final Duration validity;
+
+    /** The flags of one port. */
+    private record Port(
+            String name,
+            Flag cert,
+            Flag key,
+            Flag ca,
+            Flag certAuth,
+            Flag allowedNames,
+            Flag allowedHosts,
+            Flag crl,
+            Flag auto) {
+        /** The flags that restrict which clients may connect. */
+        Stream<Flag> restrictions() {
+            return Stream.of(ca, certAuth, allowedNames, allowedHosts, crl);
+        }
+    }
+
+    private TlsFlags(Settings settings, List<String> warnings) throws ConfigException {
+        this.settings = settings;
+        this.warnings = warnings;
+        this.protocols = protocols();
+        this.validity = Duration.ofDays(365
+                * Values.read(settings.get(Flag.SELF_SIGNED_CERT_VALIDITY), 1L, text -> Values.number(text, 1, 100)));
+    }
+
+    /**
+     * Reads the TLS flags.
+     *
+     * @param name of the member
+     * @param role of the agent; the peer URLs of {@link ConfiguredRole#AUTO} are not known yet
+     * @param firstStart whether the cluster flags apply
+     * @param warnings receives the warnings to log at startup
+     */
+    static AgentConfig.Tls read(
+            Settings settings,
+            String name,
+            ConfiguredRole role,
+            boolean firstStart,
+            AgentConfig.Listen listen,
+            AgentConfig.Cluster cluster,
+            List<String> warnings)
+            throws ConfigException {
+        TlsFlags flags = new TlsFlags(settings, warnings);
+        List<String> join = cluster.join();
+        List<HttpUrl> clientUrls = Stream.of(listen.clientUrls(), listen.httpUrls(), listen.metricsUrls())
+                .flatMap(List::stream)
+                .toList();
+        if (listen.metricsUrls().stream().anyMatch(HttpUrl::tls)
+                && flags.keyFiles(Flag.CERT_FILE, Flag.KEY_FILE) == null
+                && !flags.isOn(Flag.AUTO_TLS)) {
+            throw new ConfigException(
+                    "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url "
+                            + listen.metricsUrls());
+        }
+        TlsCredentials clients = flags.port(CLIENT_PORT, null, clientUrls, listen.clientSockets(), false);
+        // A client agent serves the processes beside it, which need no certificates.
+        flags.warnOfPlainText(
+                CLIENT_PORT,
+                Stream.concat(listen.clientUrls().stream(), listen.httpUrls().stream())
+                        .filter(url -> join.isEmpty() || !HostAddress.isLoopback(url.host())));
+        AgentConfig.Tls tls = new AgentConfig.Tls(
+                clients,
+                flags.isOn(Flag.CLIENT_CERT_AUTH) || settings.has(Flag.CERTS_DIR),
+                flags.members(clients != null, join),
+                role == ConfiguredRole.CLIENT
+                        ? null
+                        : flags.peers(name, firstStart && role == ConfiguredRole.VOTER, cluster),
+                !flags.isOn(Flag.PEER_SKIP_CLIENT_SAN_VERIFICATION));
+        if (tls.all().isEmpty()) {
+            flags.requireUnset(Stream.of(Flag.CERTS_DIR), "has no effect: no URL begins with https://");
+        }
+        return tls;
+    }
+
+    /** Warns of URLs that need no certificate although others of the port do. */
+    private void warnOfPlainText(Port port, Stream<HttpUrl> urls) throws ConfigException {
+        if (file(port.ca()) != null || isOn(port.certAuth())) {
+            urls.filter(url -> !url.tls())
+                    .forEach(url -> warnings.add(
+                            url + " is not encrypted and accepts connections without a certificate: use https"));
+        }
+    }
+
+    /** The URLs of a later start are those of the store, which the peer port checks. */
+    private @Nullable TlsCredentials peers(String name, boolean firstStart, AgentConfig.Cluster cluster)
+            throws ConfigException {
+        List<HttpUrl> urls = new ArrayList<>(cluster.listenPeerUrls());
+        if (firstStart) {
+            urls.addAll(cluster.bootstrap().initialCluster().getOrDefault(name, List.of()));
+            warnOfPlainText(PEER_PORT, urls.stream());
+        }
+        TlsSettings.KeyFiles client = keyFiles(Flag.PEER_CLIENT_CERT_FILE, Flag.PEER_CLIENT_KEY_FILE);
+        return port(PEER_PORT, client, urls, List.of(), !firstStart);
+    }
+
+    /**
+     * Reads the certificates of a port.
+     *
+     * @param client certificate for opened connections; null for that of the port
+     * @param urls that it listens at
+     * @param sockets that it also listens at
+     * @param unknownUrls whether there may be others
+     */
+    private @Nullable TlsCredentials port(
+            Port port,
+            TlsSettings.@Nullable KeyFiles client,
+            List<HttpUrl> urls,
+            List<UnixSocketUrl> sockets,
+            boolean unknownUrls)
+            throws ConfigException {
+        TlsSettings.KeyFiles own = keyFiles(port.cert(), port.key());
+        boolean auto = isOn(port.auto());
+        Object https = Stream.concat(
+                        urls.stream().filter(HttpUrl::tls), sockets.stream().filter(UnixSocketUrl::tls))
+                .findFirst()
+                .orElse(null);
+        if (own == null && !auto) {
+            if (https != null) {
+                throw new ConfigException(
+                        https + " needs a certificate: add --" + port.cert().flag() + " and --"
+                                + port.key().flag() + ", or --" + port.auto().flag() + " for tests");
+            }
+            requireUnset(
+                    port.restrictions(),
+                    "has no effect without --" + port.cert().flag());
+            return null;
+        }
+        if (https == null && !unknownUrls) {
+            requireUnset(
+                    Stream.of(port.cert(), port.auto()),
+                    "has no effect: no URL of the " + port.name() + " begins with https://");
+            return null;
+        }
+        if (own == null) {
+            requireUnset(
+                    port.restrictions(),
+                    "contradicts --" + port.auto().flag() + ", which verifies nothing: use --"
+                            + port.cert().flag() + " instead");
+            return load(() -> TlsCredentials.selfSigned(
+                    port.name(), urls.stream().map(HttpUrl::host).distinct().toList(), validity, protocols));
+        }
+        if (auto) {
+            warnings.add("--" + port.auto().flag() + " is ignored because of --"
+                    + port.cert().flag());
+        }
+        String ca = file(port.ca());
+        boolean verifiesClients = ca != null || isOn(port.certAuth());
+        if (!verifiesClients) {
+            requireUnset(
+                    port.restrictions(), "has no effect without --" + port.ca().flag());
+        } else if (ca == null) {
+            warnings.add("--" + port.certAuth().flag() + " without --"
+                    + port.ca().flag() + " accepts all certificates that the CAs of the system have signed");
+        }
+        TlsSettings.Verification verification = new TlsSettings.Verification(
+                verifiesClients, true, names(port.allowedNames()), names(port.allowedHosts()));
+        if (!verification.allowedNames().isEmpty()) {
+            requireUnset(
+                    Stream.of(port.allowedHosts()),
+                    "contradicts --" + port.allowedNames().flag() + ": use one of them");
+        }
+        TlsSettings.Files files = new TlsSettings.Files(own, client, ca, file(port.crl()));
+        return load(() -> TlsCredentials.of(port.name(), new TlsSettings(files, verification, protocols)));
+    }
+
+    /**
+     * Certificates for connections to the client port of members. A voter only reads their status there, without
+     * credentials, so without a CA file it accepts any certificate.
+     */
+    private @Nullable TlsCredentials members(boolean servesTls, List<String> join) throws ConfigException {
+        Settings.Setting joinCa = settings.get(Flag.JOIN_CA_FILE);
+        if (join.isEmpty() && joinCa != null) {
+            throw joinCa.wrong("has no effect without --join");
+        }
+        TlsSettings.KeyFiles client = keyFiles(Flag.CLIENT_CERT_FILE, Flag.CLIENT_KEY_FILE);
+        boolean joinsTls = join.stream().anyMatch(url -> url.startsWith("https://"));
+        if (!joinsTls && !servesTls) {
+            requireUnset(
+                    Stream.of(Flag.CLIENT_CERT_FILE, Flag.JOIN_CA_FILE), "has no effect: no URL begins with https://");
+            return null;
+        }
+        String ca = file(join.isEmpty() ? Flag.TRUSTED_CA_FILE : Flag.JOIN_CA_FILE);
+        TlsSettings.KeyFiles certificate = client == null ? keyFiles(Flag.CERT_FILE, Flag.KEY_FILE) : client;
+        TlsSettings.Verification verification =
+                ca == null && join.isEmpty() ? TlsSettings.Verification.NONE : TlsSettings.Verification.OF_SERVERS;
+        return load(() -> TlsCredentials.of(
+                "connections to members",
+                new TlsSettings(new TlsSettings.Files(null, certificate, ca, null), verification, protocols)));
+    }
+
+    private interface Loader {
+        TlsCredentials load() throws IOException;
+    }
+
+    private static TlsCredentials load(Loader loader) throws ConfigException {
+        try {
+            return loader.load();
+        } catch (IOException e) {
+            throw new ConfigException("TLS: " + e.getMessage());
+        }
+    }
+
+    private void requireUnset(Stream<Flag> flags, String why) throws ConfigException {
+        for (Flag flag : flags.toList()) {
+            Settings.Setting given = settings.get(flag);
+            if (given != null && (!flag.bool() || isOn(flag))) {
+                throw new ConfigException(given.origin() + " " + why);
+            }
+        }
+    }
+
+    private boolean isOn(Flag flag) throws ConfigException {
+        return Values.read(settings.get(flag), false, Values::goBool);
+    }
+
+    private @Nullable String file(Flag flag) {
+        Settings.Setting given = settings.get(flag);
+        Settings.Setting directory = settings.get(Flag.CERTS_DIR);
+        String name = FILES.get(flag);
+        if (given != null) {
+            return given.value();
+        }
+        return directory == null || name == null
+                ? null
+                : Path.of(directory.value(), name).toString();
+    }
+
+    private List<String> names(Flag flag) {
+        String names = file(flag);
+        return names == null ? List.of() : Values.list(names);
+    }
+
+    private TlsSettings.@Nullable KeyFiles keyFiles(Flag certificate, Flag key) throws ConfigException {
+        String certificateFile = file(certificate);
+        String keyFile = file(key);
+        if (certificateFile == null && keyFile == null) {
+            return null;
+        }
+        if (certificateFile == null || keyFile == null) {
+            throw new ConfigException("--" + certificate.flag() + " and --" + key.flag() + " need each other");
+        }
+        return new TlsSettings.KeyFiles(certificateFile, keyFile);
+    }
+
+    private TlsSettings.Protocols protocols() throws ConfigException {
+        int min = version(Flag.TLS_MIN_VERSION, 0);
+        int max = version(Flag.TLS_MAX_VERSION, 1);
+        if (min > max) {
+            throw new ConfigException("--tls-min-version is higher than --tls-max-version");
+        }
+        List<String> versions = new ArrayList<>();
+        for (int version = max; version >= min; version--) {
+            versions.add(VERSIONS.get(version).replace("TLS", "TLSv"));
+        }
+        List<String> suites = new ArrayList<>();
+        for (String suite : names(Flag.CIPHER_SUITES)) {
+            suites.add(SHORT_SUITES.contains(suite) ? suite + "_SHA256" : suite);
+        }
+        if (!suites.isEmpty()) {
+            requireSupported(suites);
+            if (min == 1) {
+                throw new ConfigException("--cipher-suites has no effect with TLS 1.3 only: remove it");
+            }
+            if (max == 1) {
+                suites.addAll(TLS_1_3_SUITES);
+            }
+        }
+        return new TlsSettings.Protocols(versions, suites);
+    }
+
+    private int version(Flag flag, int defaultValue) throws ConfigException {
+        return Values.read(
+                settings.get(flag),
+                defaultValue,
+                text -> VERSIONS.indexOf(Values.word(text, VERSIONS.toArray(String[]::new))));
+    }
+
+    private static void requireSupported(List<String> suites) throws ConfigException {
+        Set<String> supported = TlsCredentials.supportedCipherSuites();
+        for (String suite : suites) {
+            if (!supported.contains(suite)) {
+                throw new ConfigException("--cipher-suites: '" + suite + "' is not supported: use some of "
+                        + String.join(
+                                ", ",
+                                supported.stream()
+                                        .filter(name -> name.startsWith("TLS_"))
+                                        .sorted()
+                                        .toList()));
+            }
+        }
+    }
+}

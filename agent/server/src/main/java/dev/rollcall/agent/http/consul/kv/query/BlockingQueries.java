@@ -1,0 +1,94 @@
+package dev.rollcall.agent.http.consul.kv.query;
+
+import dev.rollcall.agent.call.Backend;
+import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.agent.http.consul.common.BlockingQueryLimit;
+import io.vertx.core.Context;
+import io.vertx.core.Vertx;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The queries that wait for a change in the store. Queries for the same keys share one {@link RangeWatch}, which stays open
+ * until the next query of the client, so that it misses no change and needs no compacted revisions. Thread-safe.
+ */
+public final class BlockingQueries {
+    /** Limit of watches without a waiting query. */
+    private static final int MAX_IDLE = 500;
+    /** Time in which a client sends its next query. */
+    private static final long IDLE_MS = 10_000;
+
+    private final Vertx vertx;
+    private final Context loop;
+    private final BlockingQueryLimit limit;
+    /** Confined to {@link #loop}. */
+    private final Map<Watched, RangeWatch> watches = new HashMap<>();
+
+    /** What a watch is for. Clients with different permissions have different backends. */
+    private record Watched(Backend backend, List<KeyRange> keys) {}
+
+    public BlockingQueries(Vertx vertx, BlockingQueryLimit limit) {
+        this.vertx = vertx;
+        this.loop = vertx.getOrCreateContext();
+        this.limit = limit;
+    }
+
+    /**
+     * Waits until the keys have changed after a revision.
+     *
+     * @param backend the store, with the permissions of the client
+     * @throws RejectedException if too many queries are waiting
+     */
+    Waiter await(Backend backend, List<KeyRange> keys, long index, long timeoutMs) {
+        if (!limit.acquire()) {
+            throw new RejectedException(429, limit.error());
+        }
+        Waiter waiter = new Waiter(index);
+        long timer = vertx.setTimer(timeoutMs, expired -> waiter.end(false));
+        waiter.onEnd(() -> {
+            limit.release();
+            vertx.cancelTimer(timer);
+        });
+        loop.runOnContext(v -> join(new Watched(backend, keys), waiter));
+        return waiter;
+    }
+
+    private void join(Watched watched, Waiter waiter) {
+        RangeWatch known = watches.get(watched);
+        RangeWatch watch;
+        if (known != null && known.covers(waiter.index())) {
+            watch = known;
+        } else {
+            // A watch that began too late serves its own queries until they end.
+            watch = new RangeWatch(vertx, watched.backend(), watched.keys(), waiter.index() + 1);
+            watches.put(watched, watch);
+            watch.open();
+        }
+        watch.add(waiter);
+        waiter.onEnd(() -> loop.runOnContext(v -> leave(watched, watch, waiter)));
+    }
+
+    private void leave(Watched watched, RangeWatch watch, Waiter waiter) {
+        watch.remove(waiter);
+        if (!watch.isIdle()) {
+            return;
+        }
+        if (watch.isEnded() || watches.get(watched) != watch || watches.size() > limit.waiting() + MAX_IDLE) {
+            close(watched, watch);
+            return;
+        }
+        long uses = watch.uses();
+        vertx.setTimer(IDLE_MS, id -> {
+            if (watch.isIdle() && watch.uses() == uses) {
+                close(watched, watch);
+            }
+        });
+    }
+
+    private void close(Watched watched, RangeWatch watch) {
+        watch.close();
+        watches.remove(watched, watch);
+    }
+}

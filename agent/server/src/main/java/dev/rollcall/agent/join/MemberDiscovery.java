@@ -1,0 +1,77 @@
+package dev.rollcall.agent.join;
+
+import dev.rollcall.agent.call.Backend;
+import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.client.Upstream;
+import dev.rollcall.agent.net.HostAddress;
+import dev.rollcall.storage.api.Member;
+import io.vertx.core.Vertx;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongPredicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the cluster's members in the endpoints of a client agent, so that it can fail over to members that {@code --join}
+ * does not name. Refreshes the list every few seconds.
+ */
+public final class MemberDiscovery {
+    private static final Logger log = LoggerFactory.getLogger(MemberDiscovery.class);
+    private static final long RETRY_MS = 500;
+    private static final long INTERVAL_MS = 10_000;
+
+    private final Vertx vertx;
+    private final Upstream upstream;
+    private final Backend backend;
+    private final LongPredicate isSelf;
+
+    /**
+     * @param backend reads the member list through {@code upstream}
+     * @param isSelf whether a member id is one of this agent, which must not forward calls to itself
+     */
+    public MemberDiscovery(Vertx vertx, Upstream upstream, Backend backend, LongPredicate isSelf) {
+        this.isSelf = isSelf;
+        this.vertx = vertx;
+        this.upstream = upstream;
+        this.backend = backend;
+    }
+
+    public void start() {
+        vertx.runOnContext(v -> refresh());
+    }
+
+    private void refresh() {
+        MemberQuery.send(backend)
+                .onSuccess(members -> upstream.setMembers(endpoints(members, isLocal())))
+                .onComplete(done -> vertx.setTimer(done.succeeded() ? INTERVAL_MS : RETRY_MS, id -> refresh()));
+    }
+
+    /** Whether the current member runs on this host, so that loopback URLs in its member list are valid here. */
+    private boolean isLocal() {
+        String local = upstream.localAddress();
+        return local != null && HostAddress.isLoopback(local);
+    }
+
+    private List<Endpoint> endpoints(List<Member> members, boolean local) {
+        List<Endpoint> endpoints = new ArrayList<>();
+        for (Member member : members) {
+            if (!member.getIsLearner() && !isSelf.test(member.getID())) {
+                member.getClientURLsList().forEach(url -> add(endpoints, url, local));
+            }
+        }
+        return endpoints;
+    }
+
+    private static void add(List<Endpoint> endpoints, String url, boolean local) {
+        try {
+            Endpoint endpoint = Endpoint.parse(url);
+            if (local || !HostAddress.isLoopback(endpoint.host())) {
+                endpoints.add(endpoint);
+            }
+        } catch (IllegalArgumentException e) {
+            // For example, the unix socket of an etcd server.
+            log.debug("ignoring member URL {}: {}", url, e.getMessage());
+        }
+    }
+}

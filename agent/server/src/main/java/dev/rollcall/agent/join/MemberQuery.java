@@ -1,0 +1,32 @@
+package dev.rollcall.agent.join;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.call.Backend;
+import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.storage.api.Member;
+import dev.rollcall.storage.api.MemberListRequest;
+import dev.rollcall.storage.api.MemberListResponse;
+import io.vertx.core.Future;
+import java.util.List;
+
+/** Reads the cluster's member list from one member, without contacting the quorum. */
+public final class MemberQuery {
+    private static final long TIMEOUT_MS = 5_000;
+    private static final CallContext CONTEXT = CallContext.internal(false, TIMEOUT_MS);
+
+    private MemberQuery() {}
+
+    public static Future<List<Member>> send(Backend backend) {
+        byte[] request = MemberListRequest.getDefaultInstance().toByteArray();
+        return backend.unary(EtcdMethod.MEMBER_LIST, request, CONTEXT).compose(MemberQuery::parse);
+    }
+
+    private static Future<List<Member>> parse(byte[] response) {
+        try {
+            return Future.succeededFuture(MemberListResponse.parseFrom(response).getMembersList());
+        } catch (InvalidProtocolBufferException e) {
+            return Future.failedFuture(e);
+        }
+    }
+}

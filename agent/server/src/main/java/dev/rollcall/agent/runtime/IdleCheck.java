@@ -1,0 +1,66 @@
+package dev.rollcall.agent.runtime;
+
+import io.vertx.core.Vertx;
+import java.lang.management.GarbageCollectorMXBean;
+import java.lang.management.ManagementFactory;
+import java.util.function.LongSupplier;
+
+/**
+ * Returns memory of a voter to the operating system when a load has ended, that is, after a minute with hardly any
+ * garbage collection. Otherwise the heap would keep its size until the next full collection, which an idle agent never
+ * needs.
+ */
+public final class IdleCheck {
+    private static final long PERIOD_MS = 1_000;
+    static final int QUIET_PERIODS = 60;
+    /** Most collections in a quiet minute. */
+    static final int QUIET_COLLECTIONS = 2;
+
+    private final LongSupplier collections;
+    private final Runnable shrink;
+    private long collectionsBefore;
+    private int quietPeriods;
+
+    /**
+     * @param collections number of collections since the start of the process
+     * @param shrink called after the first quiet minute
+     */
+    IdleCheck(LongSupplier collections, Runnable shrink) {
+        this.collections = collections;
+        this.shrink = shrink;
+    }
+
+    public static void start(Vertx vertx) {
+        HeapSize heap = HeapSize.ofThisProcess();
+        if (heap == null) {
+            return;
+        }
+        heap.leaveSpace();
+        IdleCheck idle = new IdleCheck(IdleCheck::collections, heap::shrink);
+        vertx.setPeriodic(
+                PERIOD_MS,
+                id -> vertx.executeBlocking(() -> {
+                    heap.leaveSpace();
+                    idle.check();
+                    return null;
+                }));
+    }
+
+    /** Ends a period. */
+    void check() {
+        long now = collections.getAsLong();
+        if (now - collectionsBefore > QUIET_COLLECTIONS) {
+            collectionsBefore = now;
+            quietPeriods = 0;
+        } else if (++quietPeriods == QUIET_PERIODS) {
+            shrink.run();
+            collectionsBefore = collections.getAsLong();
+        }
+    }
+
+    private static long collections() {
+        return ManagementFactory.getGarbageCollectorMXBeans().stream()
+                .mapToLong(GarbageCollectorMXBean::getCollectionCount)
+                .sum();
+    }
+}

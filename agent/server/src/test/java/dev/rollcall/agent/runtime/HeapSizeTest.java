@@ -1,0 +1,55 @@
+package dev.rollcall.agent.runtime;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+
+/** The size of the heap before and after a load, in a JVM with the collector of an agent. */
+class HeapSizeTest {
+    @Test
+    void leavesLessOfALargeHeapFree() {
+        assertEquals(75, HeapSize.freePercent(0));
+        assertEquals(50, HeapSize.freePercent(HeapSize.FREE_BYTES));
+        assertEquals(40, HeapSize.freePercent(1L << 30));
+    }
+
+    @Test
+    void growsForALoadAndShrinksAfterIt() throws Exception {
+        Process jvm = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:+UseSerialGC",
+                        "-XX:-ShrinkHeapInSteps",
+                        "-Xms32m",
+                        "-Xmx512m",
+                        "-XX:NewSize=5m",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        Load.class.getName())
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(jvm.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertEquals(0, jvm.waitFor(), output);
+        String[] sizes =
+                output.strip().lines().reduce((first, last) -> last).orElse("").split(" ", 2);
+        assertTrue(Long.parseLong(sizes[0]) >= 100, output);
+        assertTrue(Long.parseLong(sizes[1]) <= 40, output);
+    }
+
+    /** Prints the size of its heap in MiB after a full collection under load, and after shrinking. */
+    static final class Load {
+        public static void main(String[] args) {
+            HeapSize heap = Objects.requireNonNull(HeapSize.ofThisProcess());
+            heap.leaveSpace();
+            byte[] live = new byte[40 << 20];
+            System.gc();
+            long loaded = (Runtime.getRuntime().totalMemory() - live.length) >> 20;
+            live = null;
+            heap.shrink();
+            System.out.println(loaded + " " + (Runtime.getRuntime().totalMemory() >> 20));
+        }
+    }
+}
