@@ -21,7 +21,7 @@ class RegistryRulesTest {
             .onlyDependOnClassesThat()
             .resideInAnyPackage(
                     "dev.rollcall.registry..",
-"dev.rollcall.net..",
+                    "dev.rollcall.net..",
                     "io.vertx.core..",
                     "io.netty..",
                     "org.slf4j..",

@@ -1,16 +1,13 @@
 package dev.rollcall.agent;
 
-import dev.rollcall.agent.join.ClusterDiscovery;
-import dev.rollcall.agent.runtime.SystemdNotifier;
-import dev.rollcall.agent.runtime.IdleCheck;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfiguredRole;
-import dev.rollcall.agent.config.flags.Flag;
 import dev.rollcall.agent.config.HeapShares;
 import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.config.OpenFileLimit;
+import dev.rollcall.agent.config.flags.Flag;
 import dev.rollcall.agent.dns.DnsServer;
 import dev.rollcall.agent.etcd.rpc.EtcdGrpcService;
 import dev.rollcall.agent.grpc.ClientConnections;
@@ -26,6 +23,7 @@ import dev.rollcall.agent.http.WebPageRoutes;
 import dev.rollcall.agent.http.gateway.GatewayRoutes;
 import dev.rollcall.agent.http.metrics.GrpcMetrics;
 import dev.rollcall.agent.http.metrics.Metrics;
+import dev.rollcall.agent.join.ClusterDiscovery;
 import dev.rollcall.agent.log.ProcessLog;
 import dev.rollcall.agent.member.api.MemberRemovedException;
 import dev.rollcall.agent.member.api.StartException;
@@ -33,6 +31,8 @@ import dev.rollcall.agent.member.membership.LostDisk;
 import dev.rollcall.agent.member.membership.StartupProgress;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.agent.net.HostResolver;
+import dev.rollcall.agent.runtime.IdleCheck;
+import dev.rollcall.agent.runtime.SystemdNotifier;
 import dev.rollcall.agent.tls.CertificateNames;
 import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.storage.api.EtcdError;
@@ -216,7 +216,8 @@ public final class Agent {
         if (config.identity().role() != ConfiguredRole.VOTER || !HostAddress.isUnassigned(given.host())) {
             return given;
         }
-        return Optional.ofNullable(new AddressFile(config.storage().dataDir()).read().get(given.host()))
+        return Optional.ofNullable(
+                        new AddressFile(config.storage().dataDir()).read().get(given.host()))
                 .flatMap(name -> HostAddress.ofInterface(name).or(HostAddress::ofDefaultRoute))
                 .map(address -> {
                     log.warn(

@@ -1,6 +1,5 @@
 package dev.rollcall.agent;
 
-import dev.rollcall.agent.join.MemberQuery;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
@@ -12,6 +11,7 @@ import dev.rollcall.agent.client.Lease;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.http.metrics.Metrics;
+import dev.rollcall.agent.join.MemberQuery;
 import dev.rollcall.agent.member.api.MemberRemovedException;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.member.autopilot.AgentOffer;
@@ -96,7 +96,8 @@ final class AutoRole implements AgentRole {
 
     /** The agents in {@code --join} except for this one, which must not forward calls to itself. All can have the same flag. */
     static List<Endpoint> others(AgentConfig config) {
-        List<Endpoint> all = config.cluster().join().stream().map(Endpoint::parse).toList();
+        List<Endpoint> all =
+                config.cluster().join().stream().map(Endpoint::parse).toList();
         List<Endpoint> others =
                 all.stream().filter(each -> !isOwn(config.listen(), each)).toList();
         return others.isEmpty() ? all : others;
@@ -241,7 +242,9 @@ final class AutoRole implements AgentRole {
 
     private void setFilesAside() {
         DataDirectory.setAside(config.storage().dataDir());
-        log.info("the files of the removed member are in {}/removed and can be deleted", config.storage().dataDir());
+        log.info(
+                "the files of the removed member are in {}/removed and can be deleted",
+                config.storage().dataDir());
     }
 
     /** Keeps the offer of this agent up to date, and accepts when the leader has added it. */

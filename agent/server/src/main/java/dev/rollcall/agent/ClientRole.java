@@ -1,13 +1,13 @@
 package dev.rollcall.agent;
 
-import dev.rollcall.agent.join.UpstreamAddress;
-import dev.rollcall.agent.join.MemberDiscovery;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.Upstream;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.etcd.concurrency.ConcurrencyBackend;
+import dev.rollcall.agent.join.MemberDiscovery;
+import dev.rollcall.agent.join.UpstreamAddress;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
@@ -25,7 +25,11 @@ final class ClientRole implements AgentRole {
     private final LongPredicate isSelf;
 
     ClientRole(Vertx vertx, AgentConfig config) {
-        this(vertx, config, config.cluster().join().stream().map(Endpoint::parse).toList(), id -> false);
+        this(
+                vertx,
+                config,
+                config.cluster().join().stream().map(Endpoint::parse).toList(),
+                id -> false);
     }
 
     /**

@@ -1,14 +1,14 @@
 package dev.rollcall.agent;
 
-import dev.rollcall.agent.runtime.UndecodedText;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfigException;
-import dev.rollcall.agent.config.flags.ConfigLoader;
-import dev.rollcall.agent.config.flags.FlagHelp;
 import dev.rollcall.agent.config.LogFormat;
 import dev.rollcall.agent.config.LogLevel;
 import dev.rollcall.agent.config.Version;
+import dev.rollcall.agent.config.flags.ConfigLoader;
+import dev.rollcall.agent.config.flags.FlagHelp;
 import dev.rollcall.agent.log.Logging;
+import dev.rollcall.agent.runtime.UndecodedText;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;

@@ -91,7 +91,11 @@ final class VoterRole implements AgentRole {
                 config.auth());
         this.withLocks = new ConcurrencyBackend(vertx, backend);
         this.compactor = new AutoCompactor(
-                config.storage().autoCompaction(), member.state().kv(), member.info(), member.proposer(), System::nanoTime);
+                config.storage().autoCompaction(),
+                member.state().kv(),
+                member.info(),
+                member.proposer(),
+                System::nanoTime);
         bind(new EtcdMetrics(metrics));
         LimitMetrics limits = new LimitMetrics(metrics);
         limits.member(member);

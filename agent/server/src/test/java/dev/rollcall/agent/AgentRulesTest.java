@@ -1,16 +1,14 @@
 package dev.rollcall.agent;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import java.util.stream.Collectors;
-import java.util.Map;
-import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.domain.JavaClasses;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
@@ -18,6 +16,8 @@ import com.tngtech.archunit.lang.ArchRule;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.RoutingContext;
+import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * Checks the dependency rules between the packages of the agent process. Those between modules are in their {@code pom.xml}.
@@ -34,7 +34,8 @@ class AgentRulesTest {
     static void packagesHaveAboutTwentyClassesAtMost(JavaClasses all) {
         Map<String, Long> sizes = all.stream()
                 .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
-                .filter(type -> type.getSource().orElseThrow().getUri().toString().contains("/agent/server/"))
+                .filter(type ->
+                        type.getSource().orElseThrow().getUri().toString().contains("/agent/server/"))
                 .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting()));
         assertTrue(sizes.containsKey("dev.rollcall.agent"));
         sizes.forEach((name, size) -> assertTrue(size <= 21, name + " has " + size + " classes: split it"));

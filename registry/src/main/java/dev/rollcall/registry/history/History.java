@@ -1,9 +1,9 @@
 package dev.rollcall.registry.history;
 
+import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.history.Election.Delay;
 import dev.rollcall.registry.history.RecordingSession.Limits;
 import dev.rollcall.registry.loop.EventLoopExecutor;
-import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.table.EndpointTable;
@@ -70,8 +70,7 @@ public final class History {
         this.store = store;
         this.emptyRevision = emptyRevision;
         this.reader = new HistoryReader(vertx, store);
-        this.recorder =
-                new Recorder(loop, store, limits, new Backoff(50, 5_000, ThreadLocalRandom.current()));
+        this.recorder = new Recorder(loop, store, limits, new Backoff(50, 5_000, ThreadLocalRandom.current()));
         this.election = new Election(loop, store, agent, delay, new Election.Listener() {
             @Override
             public void elected(Compare condition) {

@@ -1,8 +1,8 @@
 package dev.rollcall.registry.history;
 
+import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.history.RecordingSession.Limits;
 import dev.rollcall.registry.loop.EventLoopExecutor;
-import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import io.vertx.core.Future;

@@ -151,7 +151,8 @@ public sealed interface CheckAction {
             String port = parts.group(3) == null ? "" : parts.group(3);
             String host;
             try {
-                host = HostPort.requireHost("host", Authority.parse(parts.group(2)).host());
+                host = HostPort.requireHost(
+                        "host", Authority.parse(parts.group(2)).host());
                 if (!port.isEmpty()) {
                     HostPort.requirePort("port", Integer.parseInt(port));
                 }

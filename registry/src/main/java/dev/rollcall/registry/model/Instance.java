@@ -85,13 +85,13 @@ public record Instance(
         private final AgentIdentity agent;
         private String address = "";
         private int port;
-private Status status = Status.PASSING;
-private String zone = "";
-private List<String> tags = List.of();
-private Map<String, String> meta = Map.of();
-private int weight = ServiceDefinition.DEFAULT_WEIGHT;
-private int ttlSeconds = ServiceDefinition.DEFAULT_TTL_SECONDS;
-private InstanceDetails details = InstanceDetails.NONE;
+        private Status status = Status.PASSING;
+        private String zone = "";
+        private List<String> tags = List.of();
+        private Map<String, String> meta = Map.of();
+        private int weight = ServiceDefinition.DEFAULT_WEIGHT;
+        private int ttlSeconds = ServiceDefinition.DEFAULT_TTL_SECONDS;
+        private InstanceDetails details = InstanceDetails.NONE;
 
         private Builder(String service, String id, AgentIdentity agent) {
             this.service = service;
@@ -105,40 +105,40 @@ private InstanceDetails details = InstanceDetails.NONE;
             return this;
         }
 
-public Builder status(Status value) {
-status = value;
-return this;
-}
+        public Builder status(Status value) {
+            status = value;
+            return this;
+        }
 
-public Builder zone(String value) {
-zone = value;
-return this;
-}
+        public Builder zone(String value) {
+            zone = value;
+            return this;
+        }
 
-public Builder tags(List<String> value) {
-tags = value;
-return this;
-}
+        public Builder tags(List<String> value) {
+            tags = value;
+            return this;
+        }
 
-public Builder meta(Map<String, String> value) {
-meta = value;
-return this;
-}
+        public Builder meta(Map<String, String> value) {
+            meta = value;
+            return this;
+        }
 
-public Builder weight(int value) {
-weight = value;
-return this;
-}
+        public Builder weight(int value) {
+            weight = value;
+            return this;
+        }
 
-public Builder ttlSeconds(int value) {
-ttlSeconds = value;
-return this;
-}
+        public Builder ttlSeconds(int value) {
+            ttlSeconds = value;
+            return this;
+        }
 
-public Builder details(InstanceDetails value) {
-details = value;
-return this;
-}
+        public Builder details(InstanceDetails value) {
+            details = value;
+            return this;
+        }
 
         /**
          * Creates the instance.
@@ -146,7 +146,8 @@ return this;
          * @throws InvalidServiceException if a name, the address or the port is invalid
          */
         public Instance build() {
-            return new Instance(service, id, address, port, status, zone, tags, meta, weight, ttlSeconds, agent, details);
+            return new Instance(
+                    service, id, address, port, status, zone, tags, meta, weight, ttlSeconds, agent, details);
         }
     }
 }

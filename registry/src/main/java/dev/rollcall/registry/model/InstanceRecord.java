@@ -122,7 +122,19 @@ public final class InstanceRecord {
         try {
             JsonObject json = new JsonObject(value);
             JsonObject agent = json.getJsonObject("agent", new JsonObject());
-            instance = Instance.builder(json.getString("service", ""), json.getString("id", ""), new AgentIdentity(agent.getString("id", ""), agent.getLong("epoch", 0L))).address(json.getString("address", ""), json.getInteger("port", 0)).status(Status.parse(json.getString("status", ""))).zone(json.getString("zone", "")).tags(texts(json.getJsonArray("tags", new JsonArray()))).meta(textMap(json.getJsonObject("meta", new JsonObject()))).weight(json.getInteger("weight", ServiceDefinition.DEFAULT_WEIGHT)).ttlSeconds(json.getInteger("ttl", ServiceDefinition.DEFAULT_TTL_SECONDS)).details(decodeDetails(json)).build();
+            instance = Instance.builder(
+                            json.getString("service", ""),
+                            json.getString("id", ""),
+                            new AgentIdentity(agent.getString("id", ""), agent.getLong("epoch", 0L)))
+                    .address(json.getString("address", ""), json.getInteger("port", 0))
+                    .status(Status.parse(json.getString("status", "")))
+                    .zone(json.getString("zone", ""))
+                    .tags(texts(json.getJsonArray("tags", new JsonArray())))
+                    .meta(textMap(json.getJsonObject("meta", new JsonObject())))
+                    .weight(json.getInteger("weight", ServiceDefinition.DEFAULT_WEIGHT))
+                    .ttlSeconds(json.getInteger("ttl", ServiceDefinition.DEFAULT_TTL_SECONDS))
+                    .details(decodeDetails(json))
+                    .build();
         } catch (DecodeException | ClassCastException | NullPointerException malformed) {
             // JsonObject reports nulls and values of the wrong type with these exceptions.
             throw new InvalidServiceException("record " + key + " is not a valid instance record");

@@ -1,6 +1,7 @@
 package dev.rollcall.registry.resolver;
 
 import dev.rollcall.net.Backoff;
+import dev.rollcall.registry.model.HostPort;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClientAgent;
@@ -8,7 +9,6 @@ import io.vertx.core.http.HttpClientConnection;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpConnectOptions;
 import io.vertx.core.http.HttpVersion;
-import dev.rollcall.registry.model.HostPort;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

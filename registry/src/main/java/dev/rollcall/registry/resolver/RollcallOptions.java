@@ -1,9 +1,9 @@
 package dev.rollcall.registry.resolver;
 
-import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.net.Authority;
 import dev.rollcall.registry.balance.EjectionPolicy;
 import dev.rollcall.registry.model.HostPort;
+import dev.rollcall.registry.model.InvalidServiceException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -212,8 +212,11 @@ public final class RollcallOptions {
             throw new IllegalArgumentException("either all agents or none must begin with https://: " + text);
         }
         try {
-            Authority agent = Authority.parse(text.substring(tls ? HTTPS.length() : 0).trim());
-            int port = agent.port() == Authority.NO_PORT ? DEFAULT_AGENT_PORT : agent.requirePort().port();
+            Authority agent =
+                    Authority.parse(text.substring(tls ? HTTPS.length() : 0).trim());
+            int port = agent.port() == Authority.NO_PORT
+                    ? DEFAULT_AGENT_PORT
+                    : agent.requirePort().port();
             return new HostPort(agent.host(), port);
         } catch (IllegalArgumentException | InvalidServiceException e) {
             throw new IllegalArgumentException("invalid agent address, expected host:port: " + text, e);

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.table;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.net.Backoff;
+import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
@@ -45,8 +45,7 @@ final class TableWatcher {
     private final EventLoopExecutor loop;
     private final KeyValue store;
     private final Sink sink;
-    private final Backoff backoff =
-            new Backoff(INITIAL_BACKOFF_MS, MAX_BACKOFF_MS, ThreadLocalRandom.current());
+    private final Backoff backoff = new Backoff(INITIAL_BACKOFF_MS, MAX_BACKOFF_MS, ThreadLocalRandom.current());
     private @Nullable Watch watch;
     private long watchNumber;
     private long watchOpenedNanos;

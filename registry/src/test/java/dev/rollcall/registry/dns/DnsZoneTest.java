@@ -201,7 +201,15 @@ class DnsZoneTest {
     }
 
     private void put(String id, String address, Status status, String inZone, String... tags) {
-        put(Instance.builder("orders", id, new AgentIdentity("agent-x", 1)).address(address, 8080).status(status).zone(inZone).tags(List.of(tags)).meta(Map.of("k", "v")).weight(100).ttlSeconds(10).build());
+        put(Instance.builder("orders", id, new AgentIdentity("agent-x", 1))
+                .address(address, 8080)
+                .status(status)
+                .zone(inZone)
+                .tags(List.of(tags))
+                .meta(Map.of("k", "v"))
+                .weight(100)
+                .ttlSeconds(10)
+                .build());
     }
 
     private void put(Instance instance) {

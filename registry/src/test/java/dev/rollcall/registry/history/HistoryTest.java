@@ -3,6 +3,7 @@ package dev.rollcall.registry.history;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.Records;
@@ -11,7 +12,6 @@ import dev.rollcall.registry.history.HistoryReader.Query;
 import dev.rollcall.registry.history.HistoryReader.Result;
 import dev.rollcall.registry.history.RecordingSession.Limits;
 import dev.rollcall.registry.loop.EventLoopExecutor;
-import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.Status;
@@ -190,8 +190,8 @@ class HistoryTest {
     @Test
     void continuesAtOnceAfterFullQueue() {
         EventLoopExecutor loop = new EventLoopExecutor(vertx);
-        Recorder recorder = new Recorder(
-                loop, store, new Limits(0, 60_000), new Backoff(3_600_000, 3_600_000, new Random()));
+        Recorder recorder =
+                new Recorder(loop, store, new Limits(0, 60_000), new Backoff(3_600_000, 3_600_000, new Random()));
         loop.run(() -> recorder.start(new Compare("recorder", 0)));
         Records.put(store, "orders", "o1");
         awaitEvents("orders", "registered");

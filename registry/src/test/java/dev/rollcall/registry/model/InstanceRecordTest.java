@@ -10,7 +10,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class InstanceRecordTest {
-    private static final Instance ORDERS_1 = Instance.builder("orders", "orders-1", new AgentIdentity("n1", 1700000000000L)).address("10.0.0.7", 8080).zone("a").tags(List.of("v1")).meta(Map.of("team", "shop")).weight(100).ttlSeconds(10).build();
+    private static final Instance ORDERS_1 = Instance.builder(
+                    "orders", "orders-1", new AgentIdentity("n1", 1700000000000L))
+            .address("10.0.0.7", 8080)
+            .zone("a")
+            .tags(List.of("v1"))
+            .meta(Map.of("team", "shop"))
+            .weight(100)
+            .ttlSeconds(10)
+            .build();
     private static final String KEY = "rollcall/instances/orders/orders-1";
 
     /** External clients read this format, so it is spelled out. */

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.client;
 
-import dev.rollcall.net.Authority;
 import dev.rollcall.agent.net.HostAddress;
+import dev.rollcall.net.Authority;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -147,7 +147,8 @@ public record AgentConfig(
             boolean catalog,
             String datacenter,
             boolean protection,
-            boolean scriptChecks, Dns dns) {
+            boolean scriptChecks,
+            Dns dns) {
         public Discovery {
             services = List.copyOf(services);
         }

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.http;
 
-import dev.rollcall.net.Authority;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.HttpUrl;
+import dev.rollcall.net.Authority;
 import io.netty.util.NetUtil;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpHeaders;

@@ -168,8 +168,8 @@ public final class Member {
         this.leaseRouter = new LeaseRouter(timeoutMs, consensus, peers, reads, leases);
         this.leadershipTransfer = new LeadershipTransfer(self, timeoutMs, consensus, state.members());
         this.autopilot = new Autopilot(vertx, config, consensus::status, state, proposals::changeMembers);
-        this.publisher =
-                new MemberPublisher(vertx, config.identity().name(), address, peers, self, state.members(), reads, proposals);
+        this.publisher = new MemberPublisher(
+                vertx, config.identity().name(), address, peers, self, state.members(), reads, proposals);
         this.spaceAlarm = new NoSpaceAlarm(vertx, files.directory().space(), state.alarms(), self, proposals);
         ChangeChecks checks = new ChangeChecks(
                 self,

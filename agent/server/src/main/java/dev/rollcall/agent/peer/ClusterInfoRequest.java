@@ -1,8 +1,8 @@
 package dev.rollcall.agent.peer;
 
-import dev.rollcall.agent.peer.message.FrameType;
 import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.net.HostResolver;
+import dev.rollcall.agent.peer.message.FrameType;
 import io.vertx.core.buffer.Buffer;
 import java.io.IOException;
 import java.io.InputStream;

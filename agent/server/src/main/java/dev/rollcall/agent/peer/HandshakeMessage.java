@@ -1,7 +1,7 @@
 package dev.rollcall.agent.peer;
 
-import dev.rollcall.agent.peer.message.StreamKind;
 import dev.rollcall.agent.config.HttpUrl;
+import dev.rollcall.agent.peer.message.StreamKind;
 import dev.rollcall.raft.driver.DirectoryId;
 import dev.rollcall.raft.driver.HandshakeIdentity;
 import io.vertx.core.buffer.Buffer;

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.peer;
 
 import dev.rollcall.agent.peer.message.FrameType;
+
 /** Sends requests and responses to peers. */
 @FunctionalInterface
 public interface PeerCalls {

@@ -1,11 +1,11 @@
 package dev.rollcall.agent.peer;
 
-import dev.rollcall.agent.peer.message.StreamKind;
-import dev.rollcall.agent.peer.message.FrameType;
 import dev.rollcall.agent.config.HttpUrl;
-import dev.rollcall.net.Backoff;
 import dev.rollcall.agent.net.HostResolver;
+import dev.rollcall.agent.peer.message.FrameType;
+import dev.rollcall.agent.peer.message.StreamKind;
 import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.net.Backoff;
 import io.netty.channel.ConnectTimeoutException;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;

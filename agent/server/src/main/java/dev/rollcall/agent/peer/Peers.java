@@ -1,9 +1,9 @@
 package dev.rollcall.agent.peer;
 
-import dev.rollcall.agent.peer.message.StreamKind;
-import dev.rollcall.agent.peer.message.FrameType;
 import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.net.HostResolver;
+import dev.rollcall.agent.peer.message.FrameType;
+import dev.rollcall.agent.peer.message.StreamKind;
 import dev.rollcall.agent.tls.FullHandshakes;
 import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.storage.apply.CommandKind;

@@ -107,7 +107,17 @@ public final class CatalogBenchmark {
     }
 
     private static Instance instance(int number, int services) {
-        return Instance.builder("svc-" + number % services, "i-" + number, new AgentIdentity("a" + number, 1)).address("10." + number / 62_500 % 250 + "." + number / 250 % 250 + "." + number % 250, 8_000 + number % 100).status(number % 20 == 0 ? Status.CRITICAL : Status.PASSING).zone("z" + number % 5).tags(List.of("t" + number % 7, "x" + number % 50)).meta(Map.of("version", "" + number % 10, "node", "node-" + number / 10, "team", "team-" + number % 30)).weight(100).ttlSeconds(10).build();
+        return Instance.builder("svc-" + number % services, "i-" + number, new AgentIdentity("a" + number, 1))
+                .address(
+                        "10." + number / 62_500 % 250 + "." + number / 250 % 250 + "." + number % 250,
+                        8_000 + number % 100)
+                .status(number % 20 == 0 ? Status.CRITICAL : Status.PASSING)
+                .zone("z" + number % 5)
+                .tags(List.of("t" + number % 7, "x" + number % 50))
+                .meta(Map.of("version", "" + number % 10, "node", "node-" + number / 10, "team", "team-" + number % 30))
+                .weight(100)
+                .ttlSeconds(10)
+                .build();
     }
 
     private static long heapBytes() {

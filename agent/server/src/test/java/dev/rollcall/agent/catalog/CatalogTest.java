@@ -10,11 +10,9 @@ import dev.rollcall.agent.catalog.filter.FilterException;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.model.Status;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -47,7 +45,12 @@ class CatalogTest {
     }
 
     static Instance instance(String service, String id, String zone) {
-        return Instance.builder(service, id, new AgentIdentity("a", 1)).address("10.0.0.1", 80).zone(zone).weight(100).ttlSeconds(10).build();
+        return Instance.builder(service, id, new AgentIdentity("a", 1))
+                .address("10.0.0.1", 80)
+                .zone(zone)
+                .weight(100)
+                .ttlSeconds(10)
+                .build();
     }
 
     private static List<String> ids(Catalog catalog, String filter) {

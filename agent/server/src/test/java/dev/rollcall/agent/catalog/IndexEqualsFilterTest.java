@@ -111,7 +111,18 @@ class IndexEqualsFilterTest {
         for (int i = random.nextInt(3); i > 0; i--) {
             tags.add(any("blue", "v1", "BLUE"));
         }
-        return Instance.builder(any("web", "db", "mail"), "i" + random.nextInt(100), new AgentIdentity("a" + random.nextInt(3), 1)).address("10.0.0." + random.nextInt(5), 80 + random.nextInt(3)).status(Status.parse(any("starting", "passing", "warning", "critical", "draining"))).zone(any("", "eu-1", "eu-2", "us")).tags(tags).meta(meta).weight(1 + random.nextInt(2)).ttlSeconds(10).build();
+        return Instance.builder(
+                        any("web", "db", "mail"),
+                        "i" + random.nextInt(100),
+                        new AgentIdentity("a" + random.nextInt(3), 1))
+                .address("10.0.0." + random.nextInt(5), 80 + random.nextInt(3))
+                .status(Status.parse(any("starting", "passing", "warning", "critical", "draining")))
+                .zone(any("", "eu-1", "eu-2", "us"))
+                .tags(tags)
+                .meta(meta)
+                .weight(1 + random.nextInt(2))
+                .ttlSeconds(10)
+                .build();
     }
 
     private String any(String... values) {

@@ -1,9 +1,9 @@
 package dev.rollcall.agent.config;
 
-import dev.rollcall.agent.config.flags.Flag;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.config.flags.Flag;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,12 +1,12 @@
 package dev.rollcall.agent.peer;
 
-import dev.rollcall.agent.peer.message.FrameType;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.peer.message.FrameType;
 import dev.rollcall.raft.codec.MessageCodec;
 import io.vertx.core.buffer.Buffer;
 import java.util.ArrayList;

@@ -1,6 +1,5 @@
 package dev.rollcall.agent.peer;
 
-import dev.rollcall.agent.peer.message.FrameType;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -8,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.config.HttpUrl;
+import dev.rollcall.agent.peer.message.FrameType;
 import dev.rollcall.agent.tls.CertificateAuthority.Use;
 import dev.rollcall.agent.tls.CertificateAuthority.Validity;
 import dev.rollcall.agent.tls.CertificateDirectory;

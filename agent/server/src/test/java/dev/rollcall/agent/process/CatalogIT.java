@@ -152,7 +152,15 @@ class CatalogIT {
 
     private static void put(Client etcd, String id, Status status, String zone, Map<String, String> meta)
             throws ExecutionException, InterruptedException {
-        Instance instance = Instance.builder("web", id, new AgentIdentity("x", 1)).address("10.0.0.1", 80).status(status).zone(zone).tags(List.of("blue")).meta(meta).weight(100).ttlSeconds(10).build();
+        Instance instance = Instance.builder("web", id, new AgentIdentity("x", 1))
+                .address("10.0.0.1", 80)
+                .status(status)
+                .zone(zone)
+                .tags(List.of("blue"))
+                .meta(meta)
+                .weight(100)
+                .ttlSeconds(10)
+                .build();
         etcd.getKVClient()
                 .put(
                         ByteSequence.from(InstanceRecord.instanceKey("web", id), StandardCharsets.UTF_8),

@@ -1,9 +1,9 @@
 package dev.rollcall.agent.config.flags;
 
-import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfigException;
 import dev.rollcall.agent.config.ConfiguredRole;
+import dev.rollcall.agent.config.HttpUrl;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,7 +44,7 @@ final class ClusterFlags {
     private final List<String> join;
 
     private ClusterFlags(Settings settings, String name, List<String> join) {
-this.join = join;
+        this.join = join;
         this.settings = settings;
         this.name = name;
     }
@@ -87,7 +87,7 @@ this.join = join;
         }
         List<HttpUrl> own = Values.read(settings.get(Flag.INITIAL_ADVERTISE_PEER_URLS), List.of(), Values::urls);
         AgentConfig.Cluster cluster = cluster(false);
-return cluster.with(join, cluster.bootstrap().joining(own, Map.of()));
+        return cluster.with(join, cluster.bootstrap().joining(own, Map.of()));
     }
 
     /** Whether the data directory has no store yet. Otherwise the store has the peer URLs, and not the flags. */
@@ -122,7 +122,19 @@ return cluster.with(join, cluster.bootstrap().joining(own, Map.of()));
         String token = discovery == null
                 ? Values.read(settings.get(Flag.INITIAL_CLUSTER_TOKEN), "etcd-cluster", text -> text)
                 : discovery.token();
-        return new AgentConfig.Cluster(join, listen, new AgentConfig.Bootstrap(advertise, Collections.unmodifiableMap(members), existing, token, discovery, Values.read(settings.get(Flag.FORCE_NEW_CLUSTER), false, Values::goBool)), Values.read(settings.get(Flag.STRICT_RECONFIG_CHECK), true, Values::goBool), voters(), new AgentConfig.Timing(heartbeatMs, electionMs));
+        return new AgentConfig.Cluster(
+                join,
+                listen,
+                new AgentConfig.Bootstrap(
+                        advertise,
+                        Collections.unmodifiableMap(members),
+                        existing,
+                        token,
+                        discovery,
+                        Values.read(settings.get(Flag.FORCE_NEW_CLUSTER), false, Values::goBool)),
+                Values.read(settings.get(Flag.STRICT_RECONFIG_CHECK), true, Values::goBool),
+                voters(),
+                new AgentConfig.Timing(heartbeatMs, electionMs));
     }
 
     /** Whether the operator decides which members the cluster has. */

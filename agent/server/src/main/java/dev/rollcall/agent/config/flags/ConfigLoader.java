@@ -1,13 +1,13 @@
 package dev.rollcall.agent.config.flags;
 
-import dev.rollcall.agent.config.HttpUrl;
-import dev.rollcall.agent.config.LogFormat;
 import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.config.AgentConfig.AutoCompaction;
 import dev.rollcall.agent.config.ConfigException;
 import dev.rollcall.agent.config.ConfiguredRole;
+import dev.rollcall.agent.config.HttpUrl;
+import dev.rollcall.agent.config.LogFormat;
 import dev.rollcall.agent.config.LogLevel;
 import dev.rollcall.agent.config.UnixSocketUrl;
-import dev.rollcall.agent.config.AgentConfig.AutoCompaction;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.registry.model.ServiceDefinition;
 import java.nio.file.Path;
@@ -83,33 +83,45 @@ public final class ConfigLoader {
                 hostWhitelist,
                 Values.read(settings.get(Flag.GRPC_REFLECTION), false, Values::goBool),
                 Values.read(settings.get(Flag.UI_WRITES), false, Values::goBool));
-        AgentConfig.Tls tls = TlsFlags.read(
-                settings, name, role, ClusterFlags.isFirstStart(dataDir), listeners, cluster, warnings);
+        AgentConfig.Tls tls =
+                TlsFlags.read(settings, name, role, ClusterFlags.isFirstStart(dataDir), listeners, cluster, warnings);
         List<ServiceDefinition> services = ServiceFlags.read(settings, defaultAddress(advertise));
-        return new AgentConfig(new AgentConfig.Identity(role, name, settings.has(Flag.NAME) ? name : hostName, hostName), new AgentConfig.Storage(dataDir, snapshots(), autoCompaction()), listeners, tls, cluster, limits(cluster.timing().electionMs()), discovery(services), AuthFlags.read(settings), new AgentConfig.Log(
+        return new AgentConfig(
+                new AgentConfig.Identity(role, name, settings.has(Flag.NAME) ? name : hostName, hostName),
+                new AgentConfig.Storage(dataDir, snapshots(), autoCompaction()),
+                listeners,
+                tls,
+                cluster,
+                limits(cluster.timing().electionMs()),
+                discovery(services),
+                AuthFlags.read(settings),
+                new AgentConfig.Log(
                         Values.read(settings.get(Flag.LOG_OUTPUTS), List.of("stderr"), ConfigLoader::logOutputs),
                         logFormat(),
-                        logLevel(), warnings, ConfigReport.of(settings)));
-}
+                        logLevel(),
+                        warnings,
+                        ConfigReport.of(settings)));
+    }
 
-private AgentConfig.Snapshots snapshots() throws ConfigException {
-return new AgentConfig.Snapshots(
-                        number(Flag.SNAPSHOT_COUNT, 10_000, 1, 1_000_000_000),
-                        number(Flag.SNAPSHOT_CATCHUP_ENTRIES, 10_000, 0, 1_000_000_000),
-                        Values.read(
-                                settings.get(Flag.SNAPSHOT_BYTES_PER_SECOND),
-                                64L << 20,
-                                text -> Values.number(text, 1 << 10, 1L << 40)));
-}
+    private AgentConfig.Snapshots snapshots() throws ConfigException {
+        return new AgentConfig.Snapshots(
+                number(Flag.SNAPSHOT_COUNT, 10_000, 1, 1_000_000_000),
+                number(Flag.SNAPSHOT_CATCHUP_ENTRIES, 10_000, 0, 1_000_000_000),
+                Values.read(
+                        settings.get(Flag.SNAPSHOT_BYTES_PER_SECOND),
+                        64L << 20,
+                        text -> Values.number(text, 1 << 10, 1L << 40)));
+    }
 
-private AgentConfig.Discovery discovery(List<ServiceDefinition> services) throws ConfigException {
-return new AgentConfig.Discovery(
-                        services,
-                        Values.read(settings.get(Flag.DRAIN_DELAY), Duration.ofSeconds(3), Values::duration),
-                        onOff(Flag.CATALOG),
-                        Values.read(settings.get(Flag.DATACENTER), "dc1", ConfigLoader::datacenter),
-                        onOff(Flag.PROTECTION),
-                        Values.read(settings.get(Flag.ENABLE_SCRIPT_CHECKS), false, Values::goBool), DnsFlags.read(settings));
+    private AgentConfig.Discovery discovery(List<ServiceDefinition> services) throws ConfigException {
+        return new AgentConfig.Discovery(
+                services,
+                Values.read(settings.get(Flag.DRAIN_DELAY), Duration.ofSeconds(3), Values::duration),
+                onOff(Flag.CATALOG),
+                Values.read(settings.get(Flag.DATACENTER), "dc1", ConfigLoader::datacenter),
+                onOff(Flag.PROTECTION),
+                Values.read(settings.get(Flag.ENABLE_SCRIPT_CHECKS), false, Values::goBool),
+                DnsFlags.read(settings));
     }
 
     /** Consul clients use the name in DNS names, so the same characters are valid. */

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.config.flags;
 
-import dev.rollcall.agent.config.HttpUrl;
-import dev.rollcall.agent.config.GoDuration;
 import dev.rollcall.agent.config.ConfigException;
+import dev.rollcall.agent.config.GoDuration;
+import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.config.UnixSocketUrl;
 import dev.rollcall.registry.check.CaCertificates;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.http.consul;
 
-import dev.rollcall.net.Authority;
 import dev.rollcall.agent.config.Version;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
+import dev.rollcall.net.Authority;
 import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Context;
 import io.vertx.core.Future;

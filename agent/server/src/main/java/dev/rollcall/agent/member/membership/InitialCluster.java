@@ -47,7 +47,8 @@ record InitialCluster(MemberIdentity identity, List<MemberRow> members) {
             members.add(new MemberRow(id, "", MemberRole.VOTER, urls, List.of()));
         }
         if (self == 0) {
-            throw new StartException("--initial-cluster does not contain this member, --name " + config.identity().name());
+            throw new StartException("--initial-cluster does not contain this member, --name "
+                    + config.identity().name());
         }
         return new InitialCluster(new MemberIdentity(ClusterIdentity.clusterId(ids), self), members);
     }

@@ -89,9 +89,15 @@ public final class LostDisk {
     }
 
     private static boolean isThis(AgentConfig config, MemberRow row) {
-        List<String> own = config.cluster().bootstrap().initialCluster().getOrDefault(config.identity().name(), List.of()).stream()
-                .map(HttpUrl::toString)
-                .toList();
+        List<String> own =
+                config
+                        .cluster()
+                        .bootstrap()
+                        .initialCluster()
+                        .getOrDefault(config.identity().name(), List.of())
+                        .stream()
+                        .map(HttpUrl::toString)
+                        .toList();
         return row.name().equals(config.identity().name()) || HttpUrl.same(row.peerUrls(), own);
     }
 

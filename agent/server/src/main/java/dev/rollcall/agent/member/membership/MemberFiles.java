@@ -58,7 +58,8 @@ public record MemberFiles(
      */
     public static MemberFiles open(AgentConfig config, StartupProgress recovery) {
         // Join before the directory is created: a refused member leaves no files.
-        boolean joins = config.cluster().bootstrap().existing() && !DataDirectory.isUsed(config.storage().dataDir());
+        boolean joins = config.cluster().bootstrap().existing()
+                && !DataDirectory.isUsed(config.storage().dataDir());
         if (joins) {
             recovery.joining();
         }
@@ -154,7 +155,10 @@ public record MemberFiles(
             ReplicatedState state,
             RecoveredLog recovered,
             ReplacedAddresses addresses) {
-        List<HttpUrl> given = config.cluster().bootstrap().initialCluster().get(config.identity().name());
+        List<HttpUrl> given = config.cluster()
+                .bootstrap()
+                .initialCluster()
+                .get(config.identity().name());
         MemberRow self = state.members().get(stored.memberId());
         if (given == null || self == null) {
             return;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.peer.message;
 
-import dev.rollcall.agent.peer.HandshakeMessage;
 import dev.rollcall.agent.peer.ClusterInfo;
 import dev.rollcall.agent.peer.ClusterInfoRequest;
+import dev.rollcall.agent.peer.HandshakeMessage;
 import dev.rollcall.agent.peer.PeerLocation;
 import dev.rollcall.agent.peer.Refusal;
 import org.jspecify.annotations.Nullable;

@@ -28,9 +28,29 @@ class FilterTest {
 
     /** The same records as in {@code src/test/go-bexpr/main.go}. */
     private static final List<Instance> RECORDS = List.of(
-            Instance.builder("web", "web-1", new AgentIdentity("a1", 5)).address("10.0.0.1", 80).zone("eu-1").tags(List.of("blue", "v1")).meta(Map.of("version", "7", "app-name", "shop")).weight(100).ttlSeconds(10).build(),
-            Instance.builder("web", "web-2", new AgentIdentity("a2", 6)).address("10.0.0.2", 8080).status(Status.CRITICAL).weight(1).ttlSeconds(10).build(),
-            Instance.builder("db", "db-1", new AgentIdentity("a1", 5)).address("db.example", 5432).status(Status.WARNING).zone("us").tags(List.of("v1")).meta(Map.of("version", "", "k", "a b")).weight(50).ttlSeconds(30).build());
+            Instance.builder("web", "web-1", new AgentIdentity("a1", 5))
+                    .address("10.0.0.1", 80)
+                    .zone("eu-1")
+                    .tags(List.of("blue", "v1"))
+                    .meta(Map.of("version", "7", "app-name", "shop"))
+                    .weight(100)
+                    .ttlSeconds(10)
+                    .build(),
+            Instance.builder("web", "web-2", new AgentIdentity("a2", 6))
+                    .address("10.0.0.2", 8080)
+                    .status(Status.CRITICAL)
+                    .weight(1)
+                    .ttlSeconds(10)
+                    .build(),
+            Instance.builder("db", "db-1", new AgentIdentity("a1", 5))
+                    .address("db.example", 5432)
+                    .status(Status.WARNING)
+                    .zone("us")
+                    .tags(List.of("v1"))
+                    .meta(Map.of("version", "", "k", "a b"))
+                    .weight(50)
+                    .ttlSeconds(30)
+                    .build());
 
     private static String evaluate(String text) {
         Filter filter;
@@ -45,7 +65,12 @@ class FilterTest {
     }
 
     private static Instance inZone(String zone) {
-        return Instance.builder("web", "i", new AgentIdentity("a", 0)).address("h", 1).zone(zone).weight(1).ttlSeconds(10).build();
+        return Instance.builder("web", "i", new AgentIdentity("a", 0))
+                .address("h", 1)
+                .zone(zone)
+                .weight(1)
+                .ttlSeconds(10)
+                .build();
     }
 
     private static void assertProblem(String problem, String filter) {

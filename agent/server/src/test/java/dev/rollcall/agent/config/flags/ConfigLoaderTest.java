@@ -1,19 +1,19 @@
 package dev.rollcall.agent.config.flags;
 
-import dev.rollcall.agent.config.HttpUrl;
-import dev.rollcall.agent.config.LogFormat;
-import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.ConfigException;
-import dev.rollcall.agent.config.ConfiguredRole;
-import dev.rollcall.agent.config.LogLevel;
-import dev.rollcall.agent.config.UnixSocketUrl;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.AgentConfig.AutoCompaction;
+import dev.rollcall.agent.config.ConfigException;
+import dev.rollcall.agent.config.ConfiguredRole;
+import dev.rollcall.agent.config.HttpUrl;
+import dev.rollcall.agent.config.LogFormat;
+import dev.rollcall.agent.config.LogLevel;
+import dev.rollcall.agent.config.UnixSocketUrl;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -48,7 +48,9 @@ class ConfigLoaderTest {
         assertEquals(List.of(new HttpUrl("localhost", 2379)), config.listen().clientUrls());
         assertEquals(config.listen().clientUrls(), config.listen().advertiseClientUrls());
         AgentConfig.Cluster cluster = config.cluster();
-        assertEquals(Map.of("default", List.of(new HttpUrl("localhost", 2380))), cluster.bootstrap().initialCluster());
+        assertEquals(
+                Map.of("default", List.of(new HttpUrl("localhost", 2380))),
+                cluster.bootstrap().initialCluster());
         assertEquals("etcd-cluster", cluster.bootstrap().token());
         assertEquals(100, cluster.timing().heartbeatMs());
         assertEquals(1_000, cluster.timing().electionMs());
@@ -58,7 +60,9 @@ class ConfigLoaderTest {
         assertEquals(2L << 30, limits.quotaBackendBytes());
         assertEquals(Duration.ofSeconds(7), limits.requestTimeout());
         assertEquals(Duration.ofMinutes(10), limits.watchProgressNotifyInterval());
-        assertEquals(new AutoCompaction(AutoCompaction.Mode.PERIODIC, Duration.ofHours(1), 0), config.storage().autoCompaction());
+        assertEquals(
+                new AutoCompaction(AutoCompaction.Mode.PERIODIC, Duration.ofHours(1), 0),
+                config.storage().autoCompaction());
         assertEquals(Duration.ofSeconds(3), config.discovery().drainDelay());
         assertEquals(LogFormat.TEXT, config.log().format());
         assertEquals(LogLevel.INFO, config.log().level());
@@ -92,17 +96,22 @@ class ConfigLoaderTest {
         Map<String, String> both = Map.of("ROLLCALL_NAME", "ours", "ETCD_NAME", "theirs");
         assertEquals("flag", load("--name flag", both).identity().name());
         assertEquals("ours", load("", both).identity().name());
-        assertEquals("theirs", load("", Map.of("ETCD_NAME", "theirs")).identity().name());
+        assertEquals(
+                "theirs", load("", Map.of("ETCD_NAME", "theirs")).identity().name());
         assertEquals(
                 "theirs",
-                load("", Map.of("ETCD_NAME", "theirs", "ROLLCALL_NAME", "")).identity().agentId());
+                load("", Map.of("ETCD_NAME", "theirs", "ROLLCALL_NAME", ""))
+                        .identity()
+                        .agentId());
     }
 
     @Test
     void readsEtcdVariablesOnlyForEtcdFlags() throws ConfigException {
         assertEquals(
                 ConfiguredRole.VOTER,
-                load("", Map.of("ETCD_JOIN", "a:1", "ETCD_APP_NAME", "x")).identity().role());
+                load("", Map.of("ETCD_JOIN", "a:1", "ETCD_APP_NAME", "x"))
+                        .identity()
+                        .role());
     }
 
     /** The same flags for which etcd v3.7 accepts an empty value. */
@@ -301,7 +310,9 @@ class ConfigLoaderTest {
         assertEquals(ConfiguredRole.CLIENT, config.identity().role());
         assertEquals(List.of("n1:2379", "n2:2379"), config.cluster().join());
         assertEquals("pod-3", config.identity().agentId());
-        assertEquals(List.of("ETCD_QUOTA_BACKEND_BYTES is ignored: a client agent has no store"), config.log().warnings());
+        assertEquals(
+                List.of("ETCD_QUOTA_BACKEND_BYTES is ignored: a client agent has no store"),
+                config.log().warnings());
     }
 
     @Test
@@ -389,7 +400,8 @@ class ConfigLoaderTest {
                 Map.of(),
                 load("--data-dir " + dir + " --initial-cluster=", HOST)
                         .cluster()
-                        .bootstrap().initialCluster());
+                        .bootstrap()
+                        .initialCluster());
     }
 
     @Test
@@ -415,13 +427,20 @@ class ConfigLoaderTest {
         assertEquals(
                 new AutoCompaction(AutoCompaction.Mode.REVISION, Duration.ZERO, 500),
                 load("--auto-compaction-mode revision --auto-compaction-retention 500", HOST)
-                        .storage().autoCompaction());
+                        .storage()
+                        .autoCompaction());
         assertEquals(
                 AutoCompaction.Mode.OFF,
-                load("--auto-compaction-retention 0", HOST).storage().autoCompaction().mode());
+                load("--auto-compaction-retention 0", HOST)
+                        .storage()
+                        .autoCompaction()
+                        .mode());
         assertEquals(
                 Duration.ofMinutes(5),
-                load("--auto-compaction-retention 5m", HOST).storage().autoCompaction().retention());
+                load("--auto-compaction-retention 5m", HOST)
+                        .storage()
+                        .autoCompaction()
+                        .retention());
     }
 
     @Test

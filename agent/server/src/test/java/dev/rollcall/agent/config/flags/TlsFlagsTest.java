@@ -1,9 +1,5 @@
 package dev.rollcall.agent.config.flags;
 
-import dev.rollcall.agent.config.HttpUrl;
-import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.ConfigException;
-import dev.rollcall.agent.config.UnixSocketUrl;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -11,6 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.config.ConfigException;
+import dev.rollcall.agent.config.HttpUrl;
+import dev.rollcall.agent.config.UnixSocketUrl;
 import dev.rollcall.agent.tls.CertificateAuthority.Use;
 import dev.rollcall.agent.tls.CertificateAuthority.Validity;
 import dev.rollcall.agent.tls.CertificateDirectory;
@@ -142,11 +142,15 @@ class TlsFlagsTest {
                 List.of("http://a:1" + warning, "http://a:3" + warning),
                 load(CLIENT.replace("https://a:1", "https://a:1,http://a:1")
                                 + " --trusted-ca-file DIR/ca.crt --listen-client-http-urls http://a:3")
-                        .log().warnings());
-        assertEquals(List.of(), load(CLIENT + " --trusted-ca-file DIR/ca.crt").log().warnings());
+                        .log()
+                        .warnings());
+        assertEquals(
+                List.of(), load(CLIENT + " --trusted-ca-file DIR/ca.crt").log().warnings());
         assertEquals(
                 List.of("http://a:2" + warning),
-                load("--certs-dir DIR --initial-cluster default=http://a:2").log().warnings());
+                load("--certs-dir DIR --initial-cluster default=http://a:2")
+                        .log()
+                        .warnings());
     }
 
     @ParameterizedTest

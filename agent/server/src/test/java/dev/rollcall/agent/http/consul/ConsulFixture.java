@@ -90,7 +90,14 @@ final class ConsulFixture implements AutoCloseable {
     }
 
     static Instance instance(String service, String id, Status status, List<String> tags, Map<String, String> meta) {
-        return Instance.builder(service, id, new AgentIdentity("n2", 1)).address("10.0.0.7", 8080).status(status).tags(tags).meta(meta).weight(100).ttlSeconds(10).build();
+        return Instance.builder(service, id, new AgentIdentity("n2", 1))
+                .address("10.0.0.7", 8080)
+                .status(status)
+                .tags(tags)
+                .meta(meta)
+                .weight(100)
+                .ttlSeconds(10)
+                .build();
     }
 
     void put(String service, String id, Status status, String... tags) {

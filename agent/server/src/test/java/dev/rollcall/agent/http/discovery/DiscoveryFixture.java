@@ -162,7 +162,15 @@ final class DiscoveryFixture implements AutoCloseable {
     }
 
     private static Instance instance(String service, String id, Status status, Map<String, String> meta) {
-        return Instance.builder(service, id, new AgentIdentity("x", 1)).address("10.0.0.7", 8080).status(status).zone("a").tags(List.of("v1")).meta(meta).weight(100).ttlSeconds(10).build();
+        return Instance.builder(service, id, new AgentIdentity("x", 1))
+                .address("10.0.0.7", 8080)
+                .status(status)
+                .zone("a")
+                .tags(List.of("v1"))
+                .meta(meta)
+                .weight(100)
+                .ttlSeconds(10)
+                .build();
     }
 
     /** Makes the store unavailable or available again. */

@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.member.api.MemberInfo;
+import dev.rollcall.agent.peer.PeerCalls;
 import dev.rollcall.agent.peer.message.Forward;
 import dev.rollcall.agent.peer.message.ForwardRefusal;
 import dev.rollcall.agent.peer.message.FrameType;
-import dev.rollcall.agent.peer.PeerCalls;
 import dev.rollcall.raft.core.ProposeResult;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;

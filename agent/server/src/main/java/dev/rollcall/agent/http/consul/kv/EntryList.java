@@ -1,11 +1,11 @@
 package dev.rollcall.agent.http.consul.kv;
 
-import dev.rollcall.agent.http.consul.kv.query.RangePages;
-import dev.rollcall.agent.http.consul.kv.query.ListSource;
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.http.consul.kv.query.ListSource;
+import dev.rollcall.agent.http.consul.kv.query.RangePages;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RequestOp;

@@ -1,9 +1,5 @@
 package dev.rollcall.agent.http.consul.kv;
 
-import dev.rollcall.agent.http.consul.kv.query.PartWriter;
-import dev.rollcall.agent.http.consul.kv.query.ListSource;
-import dev.rollcall.agent.http.consul.kv.query.ListResponse;
-import dev.rollcall.agent.http.consul.kv.query.QueryRunner;
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
@@ -11,6 +7,10 @@ import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
+import dev.rollcall.agent.http.consul.kv.query.ListResponse;
+import dev.rollcall.agent.http.consul.kv.query.ListSource;
+import dev.rollcall.agent.http.consul.kv.query.PartWriter;
+import dev.rollcall.agent.http.consul.kv.query.QueryRunner;
 import dev.rollcall.storage.api.KeyValue;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;

@@ -1,10 +1,10 @@
 package dev.rollcall.agent.http.consul.kv;
 
-import dev.rollcall.agent.http.consul.kv.query.RangePages;
-import dev.rollcall.agent.http.consul.kv.query.ListSource;
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.http.consul.kv.query.ListSource;
+import dev.rollcall.agent.http.consul.kv.query.RangePages;
 import dev.rollcall.storage.api.KeyValue;
 import io.vertx.core.Future;
 import java.util.ArrayList;

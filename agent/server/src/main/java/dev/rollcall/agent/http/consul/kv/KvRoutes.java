@@ -1,7 +1,5 @@
 package dev.rollcall.agent.http.consul.kv;
 
-import dev.rollcall.agent.http.consul.kv.query.QueryRunner;
-import dev.rollcall.agent.http.consul.kv.query.BlockingQueries;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.config.HeapShares;
@@ -9,6 +7,8 @@ import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.consul.common.BlockingQueryLimit;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
+import dev.rollcall.agent.http.consul.kv.query.BlockingQueries;
+import dev.rollcall.agent.http.consul.kv.query.QueryRunner;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;

@@ -1,13 +1,13 @@
 package dev.rollcall.agent.http.consul.kv;
 
-import dev.rollcall.agent.http.consul.kv.query.ListResponse;
-import dev.rollcall.agent.http.consul.kv.query.QueryRunner;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
+import dev.rollcall.agent.http.consul.kv.query.ListResponse;
+import dev.rollcall.agent.http.consul.kv.query.QueryRunner;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;

@@ -1,9 +1,9 @@
 package dev.rollcall.agent.http.consul.kv;
 
-import dev.rollcall.agent.http.consul.kv.query.RangePages;
-import dev.rollcall.agent.http.consul.kv.query.ListSource;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.http.consul.kv.query.ListSource;
+import dev.rollcall.agent.http.consul.kv.query.RangePages;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Objects;
