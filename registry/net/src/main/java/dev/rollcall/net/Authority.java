@@ -45,7 +45,8 @@ public record Authority(String host, int port) {
 
     private static int parsePort(String digits) {
         int port = digits.isEmpty() ? NO_PORT : 0;
-        for (char digit : digits.toCharArray()) {
+        for (int i = 0; i < digits.length(); i++) {
+            char digit = digits.charAt(i);
             if (digit < '0' || digit > '9') {
                 throw new IllegalArgumentException("the port must be a number");
             }
