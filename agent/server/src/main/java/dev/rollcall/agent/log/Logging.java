@@ -2,7 +2,6 @@ package dev.rollcall.agent.log;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
-import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.Configurator;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.Appender;
@@ -20,10 +19,6 @@ import org.slf4j.LoggerFactory;
  * {@code -Dlogback.configurationFile} overrides it.
  */
 public final class Logging extends ContextAwareBase implements Configurator {
-    /** Time with offset, level, logger and message. Line breaks in messages are replaced, so that one event is one line. */
-    private static final String TEXT = "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0}: "
-            + "%replace(%msg){'[\\r\\n]+', ' '}%replace( %kvp{NONE}){'^ $', ''}%n";
-
     /** Libraries that log their lifecycle at info. */
     private static final List<String> VERBOSE_LIBRARIES = List.of("io.vertx", "io.netty", "io.micrometer");
 
@@ -83,15 +78,8 @@ public final class Logging extends ContextAwareBase implements Configurator {
     }
 
     private static Encoder<ILoggingEvent> encoder(LoggerContext context, LogFormat format) {
-        if (format == LogFormat.JSON) {
-            JsonLogEncoder encoder = new JsonLogEncoder();
-            encoder.setContext(context);
-            encoder.start();
-            return encoder;
-        }
-        PatternLayoutEncoder encoder = new PatternLayoutEncoder();
+        Encoder<ILoggingEvent> encoder = format == LogFormat.JSON ? new JsonLogEncoder() : new TextLogEncoder();
         encoder.setContext(context);
-        encoder.setPattern(TEXT);
         encoder.start();
         return encoder;
     }

@@ -40,6 +40,14 @@ class LoggingTest {
     }
 
     @Test
+    void stackTraceFollowsText() {
+        List<String> logged = log(LogFormat.TEXT, LogLevel.DEBUG);
+        assertTrue(logged.get(2).endsWith(" DEBUG LoggingTest: detail"));
+        assertEquals("java.lang.IllegalStateException: why", logged.get(3));
+        assertTrue(logged.get(4).startsWith("\tat " + LoggingTest.class.getName()));
+    }
+
+    @Test
     void formatsJson() {
         List<String> logged = log(LogFormat.JSON, LogLevel.DEBUG);
         assertEquals(3, logged.size());

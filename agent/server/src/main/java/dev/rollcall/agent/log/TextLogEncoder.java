@@ -1,0 +1,60 @@
+package dev.rollcall.agent.log;
+
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxyUtil;
+import ch.qos.logback.core.encoder.EncoderBase;
+import java.nio.charset.StandardCharsets;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import org.slf4j.event.KeyValuePair;
+
+/**
+ * Encodes an event as one line of text: time with offset, level, logger, message and key-value pairs. A stack trace follows
+ * on further lines. Logback's {@code PatternLayout} would load about a hundred classes at each start.
+ */
+final class TextLogEncoder extends EncoderBase<ILoggingEvent> {
+    private static final Pattern LINE_BREAKS = Pattern.compile("[\\r\\n]+");
+    private static final int LEVEL_WIDTH = 5;
+
+    private final DateTimeFormatter time = DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSXXX", Locale.ROOT)
+            .withZone(ZoneId.systemDefault());
+
+    @Override
+    public byte[] headerBytes() {
+        return new byte[0];
+    }
+
+    @Override
+    public byte[] footerBytes() {
+        return new byte[0];
+    }
+
+    @Override
+    public byte[] encode(ILoggingEvent event) {
+        StringBuilder line = new StringBuilder();
+        time.formatTo(event.getInstant(), line);
+        String level = event.getLevel().toString();
+        line.append(' ').append(level).append(" ".repeat(1 + LEVEL_WIDTH - level.length()));
+        String logger = event.getLoggerName();
+        line.append(logger, logger.lastIndexOf('.') + 1, logger.length()).append(": ");
+        line.append(oneLine(event.getFormattedMessage()));
+        List<KeyValuePair> pairs = event.getKeyValuePairs();
+        if (pairs != null) {
+            for (KeyValuePair pair : pairs) {
+                line.append(' ').append(pair.key).append('=').append(oneLine(pair.value));
+            }
+        }
+        line.append('\n');
+        if (event.getThrowableProxy() != null) {
+            line.append(ThrowableProxyUtil.asString(event.getThrowableProxy()));
+        }
+        return line.toString().getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static String oneLine(Object text) {
+        return LINE_BREAKS.matcher(String.valueOf(text)).replaceAll(" ");
+    }
+}
