@@ -1,5 +1,7 @@
 package dev.rollcall.agent;
 
+import java.util.Random;
+import dev.rollcall.net.Backoff;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.config.AgentConfig;
@@ -71,7 +73,6 @@ public final class Agent {
     private static final long CLOSE_TIMEOUT_S = 3;
 
     private static final Duration HEALTH_TIMEOUT = Duration.ofSeconds(5);
-    private static final long READY_RETRY_MS = 100;
     private static final long PROGRESS_MS = 1_000;
 
     private final AgentConfig config;
@@ -86,6 +87,7 @@ public final class Agent {
     private final ClientMemoryLimiter memory;
     private final ClientConnections connections;
     private final ReadinessGate gate = new ReadinessGate();
+    private final Backoff readyChecks = new Backoff(4, 100, new Random());
     private final CountDownLatch removed = new CountDownLatch(1);
     private volatile Handler<HttpServerRequest> httpHandler;
     private volatile Handler<HttpServerRequest> probeHandler;
@@ -378,7 +380,7 @@ public final class Agent {
                             .text()
                             .equals(read.cause().getMessage());
             if ((read.failed() && !learner) || !created.role().isPublished()) {
-                vertx.setTimer(READY_RETRY_MS, id -> announceReady(created, progressTimer));
+                vertx.setTimer(readyChecks.nextDelayMs(), id -> announceReady(created, progressTimer));
                 return;
             }
             recovery.done();
