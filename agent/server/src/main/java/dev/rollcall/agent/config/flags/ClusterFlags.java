@@ -4,6 +4,8 @@ import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfigException;
 import dev.rollcall.agent.config.ConfiguredRole;
 import dev.rollcall.agent.config.HttpUrl;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,6 +23,8 @@ final class ClusterFlags {
     private static final HttpUrl DEFAULT_PEER_URL = new HttpUrl("localhost", 2380);
     /** Present in every data directory that a member has used. */
     private static final String LOG_FILE = "log.db";
+    /** Created after the member's identity is stored in the log. */
+    private static final String STATE_FILES = "state-*.db";
 
     private static final List<Flag> FIRST_START_ONLY = List.of(
             Flag.INITIAL_ADVERTISE_PEER_URLS,
@@ -90,9 +94,19 @@ final class ClusterFlags {
         return cluster.with(join, cluster.bootstrap().joining(own, Map.of()));
     }
 
-    /** Whether the data directory has no store yet. Otherwise the store has the peer URLs, and not the flags. */
+    /**
+     * Whether the data directory has no store yet. Otherwise the store has the peer URLs, and not the flags. An interrupted first
+     * start can leave a log without a member, so the log alone does not count.
+     */
     static boolean isFirstStart(Path dataDir) {
-        return !Files.exists(dataDir.resolve(LOG_FILE));
+        if (!Files.exists(dataDir.resolve(LOG_FILE))) {
+            return true;
+        }
+        try (DirectoryStream<Path> states = Files.newDirectoryStream(dataDir, STATE_FILES)) {
+            return !states.iterator().hasNext();
+        } catch (IOException e) {
+            return false; // opening the directory reports the error
+        }
     }
 
     private AgentConfig.Cluster cluster(boolean firstStart) throws ConfigException {

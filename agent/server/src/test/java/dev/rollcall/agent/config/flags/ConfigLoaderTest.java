@@ -388,8 +388,17 @@ class ConfigLoaderTest {
     }
 
     @Test
+    void interruptedFirstStartIsRepeated(@TempDir Path dir) throws Exception {
+        Files.createFile(dir.resolve("log.db"));
+        assertEquals(
+                Map.of("a", List.of(new HttpUrl("localhost", 2380))),
+                load("--name a --data-dir " + dir, HOST).cluster().bootstrap().initialCluster());
+    }
+
+    @Test
     void existingStoreOverridesClusterFlags(@TempDir Path dir) throws Exception {
         Files.createFile(dir.resolve("log.db"));
+        Files.createFile(dir.resolve("state-1.db"));
         AgentConfig config = load("--name gone --data-dir " + dir + " --initial-cluster a=http://a:1", HOST);
         assertEquals(
                 List.of("ignored because " + dir

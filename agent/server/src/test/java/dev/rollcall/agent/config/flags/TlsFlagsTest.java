@@ -96,6 +96,7 @@ class TlsFlagsTest {
     void acceptsPeerCertificateWhileTheUrlsAreUnknown() throws IOException, ConfigException {
         Path data = Files.createDirectories(directory.resolve("data"));
         Files.writeString(data.resolve("log.db"), "");
+        Files.writeString(data.resolve("state-1.db"), "");
         String flags = "--data-dir DIR/data --peer-cert-file DIR/s.crt --peer-key-file DIR/s.key";
         assertNotNull(load(flags).tls().peers());
         assertNotNull(
