@@ -69,6 +69,7 @@ public enum EtcdMethod {
 
     private final String service;
     private final String method;
+    private final String path;
     private final Kind kind;
 
     EtcdMethod(String service, String method, Kind kind) {
@@ -78,6 +79,7 @@ public enum EtcdMethod {
     EtcdMethod(String protoPackage, String service, String method, Kind kind) {
         this.service = protoPackage + "." + service;
         this.method = method;
+        this.path = "/" + this.service + "/" + method;
         this.kind = kind;
     }
 
@@ -88,7 +90,7 @@ public enum EtcdMethod {
 
     /** Path of the method in gRPC requests. */
     public String path() {
-        return "/" + service + "/" + method;
+        return path;
     }
 
     /** Method name. */
