@@ -1,9 +1,9 @@
 package dev.rollcall.agent.bench.compare;
 
-import dev.rollcall.agent.bench.grpc.GrpcChannel;
-import dev.rollcall.agent.bench.grpc.GrpcClient;
 import dev.rollcall.agent.bench.load.Calls;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.channel.GrpcChannel;
+import dev.rollcall.agent.channel.GrpcClient;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.storage.api.PutResponse;
 import io.vertx.core.json.JsonObject;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.bench.compare;
 
-import dev.rollcall.agent.bench.grpc.GrpcClient;
 import dev.rollcall.agent.bench.load.Progress;
 import dev.rollcall.agent.bench.load.ProgressBar;
+import dev.rollcall.agent.channel.GrpcClient;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,10 +1,11 @@
 package dev.rollcall.agent.bench.compare;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.bench.grpc.GrpcChannel;
-import dev.rollcall.agent.bench.grpc.GrpcClient;
 import dev.rollcall.agent.bench.load.Calls;
+import dev.rollcall.agent.bench.load.ConnectionPool;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.channel.GrpcChannel;
+import dev.rollcall.agent.channel.GrpcClient;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.storage.api.RangeRequest;
@@ -144,7 +145,7 @@ final class Cluster implements AutoCloseable {
     /** Opens a connection to a member. */
     GrpcChannel connect(int member) {
         try {
-            return client.connect(endpoints.get(member)).join();
+            return ConnectionPool.connect(client, endpoints.get(member)).join();
         } catch (CompletionException e) {
             throw new CommandException(product.name() + " does not respond at " + endpoints.get(member));
         }

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.bench.compare;
 
-import dev.rollcall.agent.bench.grpc.GrpcClient;
+import dev.rollcall.agent.channel.GrpcClient;
 import dev.rollcall.agent.cli.CommandException;
 import java.io.IOException;
 import java.io.PrintWriter;

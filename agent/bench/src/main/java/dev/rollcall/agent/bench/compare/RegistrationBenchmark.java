@@ -1,10 +1,10 @@
 package dev.rollcall.agent.bench.compare;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.bench.grpc.GrpcChannel;
 import dev.rollcall.agent.bench.load.Calls;
 import dev.rollcall.agent.bench.load.Watch;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.storage.api.LeaseGrantRequest;

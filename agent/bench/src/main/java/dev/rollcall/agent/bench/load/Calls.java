@@ -3,9 +3,9 @@ package dev.rollcall.agent.bench.load;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
-import dev.rollcall.agent.bench.grpc.CallListener;
-import dev.rollcall.agent.bench.grpc.GrpcChannel;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.channel.CallListener;
+import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.cli.CommandException;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
@@ -44,7 +44,7 @@ public final class Calls {
                 response.completeExceptionally(new CommandException(String.valueOf(error)));
             }
         };
-        channel.eventLoop().execute(() -> channel.unary(method, bytes, listener));
+        channel.eventLoop().execute(() -> channel.unary(method.path(), bytes, listener));
         return response;
     }
 

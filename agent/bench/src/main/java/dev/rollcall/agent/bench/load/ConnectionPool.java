@@ -1,16 +1,19 @@
 package dev.rollcall.agent.bench.load;
 
-import dev.rollcall.agent.bench.grpc.GrpcChannel;
-import dev.rollcall.agent.bench.grpc.GrpcClient;
+import dev.rollcall.agent.channel.GrpcChannel;
+import dev.rollcall.agent.channel.GrpcClient;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.agent.client.Endpoint;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 
 /** The connections of a load, spread evenly over the endpoints. Clients are spread evenly over the connections. */
 public final class ConnectionPool implements AutoCloseable {
+    private static final int CONNECT_TIMEOUT_S = 5;
+
     private final List<GrpcChannel> channels = new ArrayList<>();
 
     private ConnectionPool() {}
@@ -23,7 +26,7 @@ public final class ConnectionPool implements AutoCloseable {
     public static ConnectionPool connect(GrpcClient client, List<Endpoint> endpoints, int connections) {
         List<CompletableFuture<GrpcChannel>> connecting = new ArrayList<>();
         for (int i = 0; i < connections; i++) {
-            connecting.add(client.connect(endpoints.get(i % endpoints.size())));
+            connecting.add(connect(client, endpoints.get(i % endpoints.size())));
         }
         ConnectionPool pool = new ConnectionPool();
         for (int i = 0; i < connections; i++) {
@@ -38,6 +41,11 @@ public final class ConnectionPool implements AutoCloseable {
             }
         }
         return pool;
+    }
+
+    /** Opens one connection, within 5 s. */
+    public static CompletableFuture<GrpcChannel> connect(GrpcClient client, Endpoint endpoint) {
+        return client.connect(endpoint).orTimeout(CONNECT_TIMEOUT_S, TimeUnit.SECONDS);
     }
 
     public int size() {

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.bench.load;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.bench.grpc.GrpcChannel;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.storage.api.LeaseGrantRequest;
 import dev.rollcall.storage.api.LeaseGrantResponse;
 import dev.rollcall.storage.api.LeaseKeepAliveRequest;
@@ -68,7 +68,7 @@ public final class KeepAliveLoad implements Load {
         void send(long number, long startNanos) {
             GrpcChannel.Stream open = stream;
             if (open == null) {
-                open = channel.open(EtcdMethod.LEASE_KEEP_ALIVE, this);
+                open = channel.open(EtcdMethod.LEASE_KEEP_ALIVE.path(), this);
                 stream = open;
             }
             open.send(request);

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.bench.load;
 
-import dev.rollcall.agent.bench.grpc.CallListener;
-import dev.rollcall.agent.bench.grpc.GrpcChannel;
+import dev.rollcall.agent.channel.CallListener;
+import dev.rollcall.agent.channel.GrpcChannel;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.bench.load;
 
-import dev.rollcall.agent.bench.grpc.GrpcChannel;
+import dev.rollcall.agent.channel.GrpcChannel;
 import io.netty.buffer.ByteBuf;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
@@ -77,7 +77,7 @@ public final class UnaryLoad implements Load {
         void send(long number, long startNanos) {
             error = null;
             byte[] request = requests.next(number, startNanos);
-            channel.unary(requests.method(), request, this);
+            channel.unary(requests.method().path(), request, this);
         }
 
         @Override

@@ -2,9 +2,9 @@ package dev.rollcall.agent.bench.load;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.bench.grpc.CallListener;
-import dev.rollcall.agent.bench.grpc.GrpcChannel;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.channel.CallListener;
+import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.WatchCreateRequest;
@@ -36,7 +36,7 @@ public final class Watch implements AutoCloseable {
                 .build()
                 .toByteArray();
         channel.eventLoop().execute(() -> {
-            GrpcChannel.Stream opened = channel.open(EtcdMethod.WATCH, new Responses(listener));
+            GrpcChannel.Stream opened = channel.open(EtcdMethod.WATCH.path(), new Responses(listener));
             opened.send(request);
             stream.complete(opened);
         });

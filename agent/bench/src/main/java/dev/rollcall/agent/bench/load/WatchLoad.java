@@ -2,8 +2,8 @@ package dev.rollcall.agent.bench.load;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.rollcall.agent.bench.grpc.GrpcChannel;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.PutRequest;
 import java.nio.ByteBuffer;

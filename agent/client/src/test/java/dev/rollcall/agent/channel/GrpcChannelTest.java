@@ -1,10 +1,9 @@
-package dev.rollcall.agent.bench.grpc;
+package dev.rollcall.agent.channel;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.call.EtcdMethod;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -28,6 +27,8 @@ import org.junit.jupiter.api.Test;
 /** A client and Netty's HTTP/2 server codec, connected in memory. */
 class GrpcChannelTest {
     private static final int FIRST = 1;
+    private static final String PUT = "/etcdserverpb.KV/Put";
+    private static final String WATCH = "/etcdserverpb.Watch/Watch";
 
     private final CompletableFuture<GrpcChannel> ready = new CompletableFuture<>();
     private final EmbeddedChannel client = new EmbeddedChannel(new ChannelInitializer<EmbeddedChannel>() {
@@ -44,7 +45,7 @@ class GrpcChannelTest {
     private final List<String> responses = new ArrayList<>();
     private final Http2ConnectionHandler codec = new Http2ConnectionHandlerBuilder()
             .server(true)
-            .initialSettings(new Http2Settings())
+            .initialSettings(new Http2Settings().maxHeaderListSize(50_000))
             .frameListener(new Requests())
             .build();
     private final EmbeddedChannel server = new EmbeddedChannel(codec);
@@ -105,7 +106,7 @@ class GrpcChannelTest {
     @Test
     void makesUnaryCalls() {
         exchange();
-        channel.unary(EtcdMethod.PUT, new byte[7], listener);
+        channel.unary(PUT, new byte[7], listener);
         exchange();
         assertEquals(List.of("1 /etcdserverpb.KV/Put at host:1", "1 12 bytes, last"), requests);
         respond(FIRST, message("response"));
@@ -116,8 +117,8 @@ class GrpcChannelTest {
     @Test
     void flushesOncePerEventLoopRound() {
         exchange();
-        channel.unary(EtcdMethod.PUT, new byte[7], listener);
-        channel.unary(EtcdMethod.PUT, new byte[7], listener);
+        channel.unary(PUT, new byte[7], listener);
+        channel.unary(PUT, new byte[7], listener);
         client.runPendingTasks();
         assertEquals(1, client.outboundMessages().size());
     }
@@ -125,7 +126,7 @@ class GrpcChannelTest {
     @Test
     void reportsStatusAndMessage() {
         exchange();
-        channel.unary(EtcdMethod.PUT, new byte[7], listener);
+        channel.unary(PUT, new byte[7], listener);
         exchange();
         end(
                 FIRST,
@@ -136,8 +137,8 @@ class GrpcChannelTest {
     @Test
     void reportsHttpErrorsAndResets() {
         exchange();
-        channel.unary(EtcdMethod.PUT, new byte[7], listener);
-        channel.unary(EtcdMethod.PUT, new byte[7], listener);
+        channel.unary(PUT, new byte[7], listener);
+        channel.unary(PUT, new byte[7], listener);
         exchange();
         end(FIRST, new DefaultHttp2Headers().status("503"));
         var unused = codec.encoder()
@@ -153,7 +154,7 @@ class GrpcChannelTest {
     @Test
     void reassemblesMessages() {
         exchange();
-        GrpcChannel.Stream stream = channel.open(EtcdMethod.WATCH, listener);
+        GrpcChannel.Stream stream = channel.open(WATCH, listener);
         stream.send(new byte[1]);
         exchange();
         ByteBuf messages = Unpooled.wrappedBuffer(message("first"), message(""), message("third"));
@@ -166,7 +167,7 @@ class GrpcChannelTest {
     @Test
     void respectsFlowControl() {
         exchange();
-        channel.unary(EtcdMethod.PUT, new byte[1_000_000], listener);
+        channel.unary(PUT, new byte[1_000_000], listener);
         exchange();
         assertEquals("1 /etcdserverpb.KV/Put at host:1", requests.get(0));
         assertTrue(requests.get(requests.size() - 1).endsWith(", last"));
@@ -179,16 +180,37 @@ class GrpcChannelTest {
     }
 
     @Test
+    void splitsLongHeaders() {
+        exchange();
+        channel.open(GrpcChannel.headers("host:1", PUT).add("x-long", "x".repeat(30_000)), listener);
+        exchange();
+        assertEquals(List.of("1 /etcdserverpb.KV/Put at host:1"), requests);
+    }
+
+    @Test
+    void reportsWhetherBytesWereWritten() {
+        exchange();
+        GrpcChannel.Stream stream = channel.open(PUT, listener);
+        CompletableFuture<Boolean> first = stream.write(new byte[100_000], false);
+        assertFalse(first.isDone());
+        exchange();
+        assertTrue(first.getNow(false));
+        CompletableFuture<Boolean> second = stream.write(new byte[100_000], false);
+        stream.cancel();
+        assertFalse(second.getNow(true));
+    }
+
+    @Test
     void callsOfTheListenerCanStartTheNextCall() {
         exchange();
-        channel.open(EtcdMethod.WATCH, listener);
-        channel.unary(EtcdMethod.PUT, new byte[1], new CallListener() {
+        channel.open(WATCH, listener);
+        channel.unary(PUT, new byte[1], new CallListener() {
             @Override
             public void onMessage(ByteBuf message) {}
 
             @Override
             public void onClose(@Nullable String error) {
-                channel.unary(EtcdMethod.PUT, new byte[1], listener);
+                channel.unary(PUT, new byte[1], listener);
             }
         });
         exchange();
@@ -199,12 +221,12 @@ class GrpcChannelTest {
     @Test
     void endsAllCallsWhenTheConnectionIsLost() {
         exchange();
-        channel.unary(EtcdMethod.PUT, new byte[1], listener);
-        channel.open(EtcdMethod.WATCH, listener);
+        channel.unary(PUT, new byte[1], listener);
+        channel.open(WATCH, listener);
         client.close().syncUninterruptibly();
         assertFalse(channel.isOpen());
         assertEquals(List.of("error: connection lost", "error: connection lost"), responses);
-        channel.unary(EtcdMethod.PUT, new byte[1], listener);
+        channel.unary(PUT, new byte[1], listener);
         client.runPendingTasks();
         assertEquals(3, responses.size());
     }
@@ -212,7 +234,7 @@ class GrpcChannelTest {
     @Test
     void cancelsStreams() {
         exchange();
-        GrpcChannel.Stream stream = channel.open(EtcdMethod.WATCH, listener);
+        GrpcChannel.Stream stream = channel.open(WATCH, listener);
         exchange();
         stream.cancel();
         stream.send(new byte[1]);

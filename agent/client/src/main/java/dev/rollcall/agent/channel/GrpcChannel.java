@@ -1,35 +1,31 @@
-package dev.rollcall.agent.bench.grpc;
+package dev.rollcall.agent.channel;
 
-import dev.rollcall.agent.call.EtcdMethod;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.EventLoop;
-import io.netty.handler.codec.ByteToMessageDecoder;
-import io.netty.handler.codec.http2.DefaultHttp2FrameReader;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
-import io.netty.handler.codec.http2.DefaultHttp2HeadersEncoder;
+import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Flags;
-import io.netty.handler.codec.http2.Http2FrameAdapter;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.util.collection.IntObjectHashMap;
 import io.netty.util.collection.IntObjectMap;
 import java.io.IOException;
-import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An HTTP/2 connection for gRPC calls, without TLS, that flushes once per round of its event loop. All methods except {@link #close} are
- * called there. Netty's codec reads frames and encodes headers; its connection handler would take several times the processor time.
+ * gRPC calls and flow control on a {@link FrameChannel}. All methods except {@link #close} are called on its event loop. Netty's connection
+ * handler would take several times the processor time.
  */
 public final class GrpcChannel {
     private static final int PREFIX_BYTES = 5;
@@ -37,22 +33,49 @@ public final class GrpcChannel {
     private final Channel channel;
     private final String authority;
     private final CompletableFuture<GrpcChannel> ready;
-    private final DefaultHttp2HeadersEncoder headersEncoder = new DefaultHttp2HeadersEncoder();
-    private final Map<EtcdMethod, Http2Headers> requestHeaders = new EnumMap<>(EtcdMethod.class);
+    private final FrameChannel frames;
+    private final boolean fixedWindow;
+    private final Map<String, Http2Headers> requestHeaders = new HashMap<>();
     private final IntObjectMap<Stream> streams = new IntObjectHashMap<>();
-    private @Nullable ByteBuf out;
     private int lastStreamId = -1;
     private long initialStreamWindow = Http2CodecUtil.DEFAULT_WINDOW_SIZE;
     private long sendWindow = Http2CodecUtil.DEFAULT_WINDOW_SIZE;
     private int unacknowledged;
 
     GrpcChannel(Channel channel, String authority, CompletableFuture<GrpcChannel> ready) {
+        this(channel, authority, ready, Http2CodecUtil.DEFAULT_WINDOW_SIZE, false);
+    }
+
+    GrpcChannel(
+            Channel channel,
+            String authority,
+            CompletableFuture<GrpcChannel> ready,
+            int windowBytes,
+            boolean fixedWindow) {
         this.channel = channel;
         this.authority = authority;
         this.ready = ready;
-        channel.pipeline().addLast(new Decoder());
-        channel.closeFuture()
-                .addListener(closed -> ready.completeExceptionally(new IOException("cannot connect to " + authority)));
+        this.fixedWindow = fixedWindow;
+        frames = new FrameChannel(channel, windowBytes, new DefaultHttp2HeadersDecoder(false), new Frames());
+    }
+
+    /** The request headers of a call of a method, such as {@code /etcdserverpb.KV/Put}. */
+    public static Http2Headers headers(String authority, String path) {
+        Http2Headers headers = new DefaultHttp2Headers()
+                .method("POST")
+                .scheme("http")
+                .path(path)
+                .authority(authority);
+        return headers.add("content-type", "application/grpc").add("te", "trailers");
+    }
+
+    /** A message with its gRPC prefix. */
+    public static byte[] framed(byte[] message) {
+        return Unpooled.buffer(PREFIX_BYTES + message.length)
+                .writeByte(0)
+                .writeInt(message.length)
+                .writeBytes(message)
+                .array();
     }
 
     public EventLoop eventLoop() {
@@ -69,69 +92,42 @@ public final class GrpcChannel {
     }
 
     /** Makes a unary call. The request may be reused after this method returns. */
-    public void unary(EtcdMethod method, byte[] request, CallListener listener) {
-        Stream stream = open(method, listener);
+    public void unary(String path, byte[] request, CallListener listener) {
+        Stream stream = open(path, listener);
         stream.last = true;
         stream.send(request);
     }
 
     /** Opens a stream. If the connection is closed, the listener is told after this method has returned. */
-    public Stream open(EtcdMethod method, CallListener listener) {
+    public Stream open(String path, CallListener listener) {
+        return open(requestHeaders.computeIfAbsent(path, key -> headers(authority, key)), listener);
+    }
+
+    /** The same with any request headers. */
+    public Stream open(Http2Headers headers, CallListener listener) {
         lastStreamId += 2;
         Stream stream = new Stream(lastStreamId, listener);
         streams.put(stream.id, stream);
         if (!isOpen()) {
             eventLoop().execute(() -> close(stream.id, "connection lost"));
         }
-        ByteBuf to = frame(0, Http2FrameTypes.HEADERS, Http2Flags.END_HEADERS, stream.id);
-        int start = to.writerIndex();
-        try {
-            headersEncoder.encodeHeaders(stream.id, requestHeaders.computeIfAbsent(method, this::headers), to);
-        } catch (Http2Exception e) {
-            throw new IllegalStateException(e);
-        }
-        to.setMedium(start - Http2CodecUtil.FRAME_HEADER_LENGTH, to.writerIndex() - start);
+        frames.writeHeaders(stream.id, headers);
         return stream;
-    }
-
-    private Http2Headers headers(EtcdMethod method) {
-        Http2Headers headers =
-                new DefaultHttp2Headers().method("POST").scheme("http").authority(authority);
-        headers.path(method.path());
-        return headers.add("content-type", "application/grpc").add("te", "trailers");
-    }
-
-    /** Writes a frame header to the buffer of the next flush. */
-    private ByteBuf frame(int length, int type, int flags, int stream) {
-        ByteBuf to = out;
-        if (to == null) {
-            to = channel.alloc().ioBuffer(Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE);
-            out = to;
-            eventLoop().execute(this::flush);
-        }
-        return to.writeMedium(length).writeByte(type).writeByte(flags).writeInt(stream);
-    }
-
-    private void flush() {
-        ByteBuf full = out;
-        out = null;
-        if (full != null) {
-            var unused = channel.writeAndFlush(full);
-        }
     }
 
     /** Enlarges the server's window when half of it is used. Returns the bytes that are not acknowledged yet. */
     private int acknowledge(int stream, int bytes) {
-        if (bytes < Http2CodecUtil.DEFAULT_WINDOW_SIZE / 2) {
+        if (fixedWindow || bytes < Http2CodecUtil.DEFAULT_WINDOW_SIZE / 2) {
             return bytes;
         }
-        frame(Integer.BYTES, Http2FrameTypes.WINDOW_UPDATE, 0, stream).writeInt(bytes);
+        frames.write(Integer.BYTES, Http2FrameTypes.WINDOW_UPDATE, 0, stream).writeInt(bytes);
         return 0;
     }
 
     private void close(int id, @Nullable String error) {
         Stream stream = streams.remove(id);
         if (stream != null) {
+            stream.notifyWriter();
             stream.listener.onClose(error);
         }
     }
@@ -145,6 +141,7 @@ public final class GrpcChannel {
         private ByteBuf unsent = Unpooled.EMPTY_BUFFER;
         private ByteBuf received = Unpooled.EMPTY_BUFFER;
         private boolean last;
+        private @Nullable CompletableFuture<Boolean> written;
 
         private Stream(int id, CallListener listener) {
             this.id = id;
@@ -159,6 +156,31 @@ public final class GrpcChannel {
             sendAllowed();
         }
 
+        /**
+         * Sends bytes without adding a prefix or copying them, for example a part of a message.
+         *
+         * @return completes with true when flow control has allowed all bytes, with false if the call ends before
+         */
+        public CompletableFuture<Boolean> write(byte[] bytes, boolean endOfStream) {
+            CompletableFuture<Boolean> result = written == null ? new CompletableFuture<>() : written;
+            written = result;
+            last = endOfStream;
+            unsent = Unpooled.wrappedBuffer(Unpooled.copiedBuffer(unsent), Unpooled.wrappedBuffer(bytes));
+            if (last && !unsent.isReadable() && streams.get(id) == this) {
+                frames.write(0, Http2FrameTypes.DATA, Http2Flags.END_STREAM, id);
+            }
+            sendAllowed();
+            return result;
+        }
+
+        private void notifyWriter() {
+            CompletableFuture<Boolean> result = written;
+            if (result != null && (!unsent.isReadable() || streams.get(id) != this)) {
+                written = null;
+                result.complete(streams.get(id) == this);
+            }
+        }
+
         /** Sends what flow control allows. */
         private void sendAllowed() {
             while (streams.get(id) == this && unsent.isReadable() && Math.min(sendWindow, window) > 0) {
@@ -167,8 +189,9 @@ public final class GrpcChannel {
                 sendWindow -= length;
                 window -= length;
                 int flags = last && length == unsent.readableBytes() ? Http2Flags.END_STREAM : 0;
-                frame(length, Http2FrameTypes.DATA, flags, id).writeBytes(unsent, length);
+                frames.write(length, Http2FrameTypes.DATA, flags, id).writeBytes(unsent, length);
             }
+            notifyWriter();
         }
 
         /** Delivers the messages that are complete, and keeps the rest. */
@@ -188,57 +211,35 @@ public final class GrpcChannel {
         /** Cancels the call: its listener is not called any more. */
         public void cancel() {
             if (streams.remove(id) != null) {
-                frame(Integer.BYTES, Http2FrameTypes.RST_STREAM, 0, id).writeInt((int) Http2Error.CANCEL.code());
+                frames.write(Integer.BYTES, Http2FrameTypes.RST_STREAM, 0, id).writeInt((int) Http2Error.CANCEL.code());
+                notifyWriter();
             }
         }
     }
 
-    private final class Decoder extends ByteToMessageDecoder {
-        private final DefaultHttp2FrameReader reader = new DefaultHttp2FrameReader(false);
-        private final Frames frames = new Frames();
-
+    private final class Frames extends FrameChannel.Listener {
         @Override
-        public void channelActive(ChannelHandlerContext context) {
-            var unused = context.write(Http2CodecUtil.connectionPrefaceBuf(), context.voidPromise());
-            frame(0, Http2FrameTypes.SETTINGS, 0, 0);
-        }
-
-        @Override
-        protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) throws Http2Exception {
-            reader.readFrame(context, in, frames);
-        }
-
-        @Override
-        public void channelReadComplete(ChannelHandlerContext context) {
-            flush();
-        }
-
-        @Override
-        public void channelInactive(ChannelHandlerContext context) {
+        public void onClose(@Nullable Throwable cause) {
+            ready.completeExceptionally(new IOException("cannot connect to " + authority, cause));
             List.copyOf(streams.values()).forEach(stream -> close(stream.id, "connection lost"));
         }
 
-        @Override
-        public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-            close();
-        }
-    }
-
-    private final class Frames extends Http2FrameAdapter {
         @Override
         public void onSettingsRead(ChannelHandlerContext context, Http2Settings settings) throws Http2Exception {
             long initial = settings.getOrDefault(Http2CodecUtil.SETTINGS_INITIAL_WINDOW_SIZE, initialStreamWindow);
             streams.values().forEach(stream -> stream.window += initial - initialStreamWindow);
             initialStreamWindow = initial;
             Long tableSize = settings.headerTableSize();
-            headersEncoder.maxHeaderTableSize(tableSize == null ? headersEncoder.maxHeaderTableSize() : tableSize);
-            frame(0, Http2FrameTypes.SETTINGS, Http2Flags.ACK, 0);
+            if (tableSize != null) {
+                frames.maxHeaderTableSize(tableSize);
+            }
+            frames.write(0, Http2FrameTypes.SETTINGS, Http2Flags.ACK, 0);
             ready.complete(GrpcChannel.this);
         }
 
         @Override
         public void onPingRead(ChannelHandlerContext context, long data) {
-            frame(Long.BYTES, Http2FrameTypes.PING, Http2Flags.ACK, 0).writeLong(data);
+            frames.write(Long.BYTES, Http2FrameTypes.PING, Http2Flags.ACK, 0).writeLong(data);
         }
 
         @Override
@@ -265,6 +266,10 @@ public final class GrpcChannel {
         @Override
         public void onHeadersRead(
                 ChannelHandlerContext context, int id, Http2Headers headers, int padding, boolean last) {
+            Stream stream = streams.get(id);
+            if (stream != null) {
+                stream.listener.onHeaders(headers);
+            }
             if (last) {
                 boolean succeeded = headers.getInt("grpc-status", -1) == 0;
                 close(id, succeeded ? null : String.valueOf(headers.get("grpc-message", headers.toString())));

@@ -1,0 +1,5 @@
+/** The HTTP/2 and gRPC client of the load generator, the AppCDS training and the tests. It does not depend on the etcd API. */
+@NullMarked
+package dev.rollcall.agent.channel;
+
+import org.jspecify.annotations.NullMarked;
