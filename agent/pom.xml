@@ -12,8 +12,8 @@
   <description>The agent process, its gRPC server, etcd client, commands and benchmarks.</description>
 
   <modules>
-    <module>grpc</module>
     <module>client</module>
+    <module>grpc</module>
     <module>cli</module>
     <module>server</module>
     <module>bench</module>

@@ -1,31 +1,39 @@
 package dev.rollcall.agent.grpc;
 
+import static dev.rollcall.agent.grpc.RawConnection.get;
+import static io.netty.handler.codec.http2.Http2Flags.END_HEADERS;
+import static io.netty.handler.codec.http2.Http2Flags.END_STREAM;
+import static io.netty.handler.codec.http2.Http2FrameTypes.DATA;
+import static io.netty.handler.codec.http2.Http2FrameTypes.HEADERS;
+import static io.netty.handler.codec.http2.Http2FrameTypes.RST_STREAM;
+import static io.netty.handler.codec.http2.Http2FrameTypes.WINDOW_UPDATE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import dev.rollcall.agent.channel.GrpcChannel;
+import dev.rollcall.agent.channel.GrpcClient;
+import dev.rollcall.agent.client.Endpoint;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpClientRequest;
-import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpServerRequest;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 
 /** Tests the limits of connections, open calls and memory that hold for all clients together. */
 class ClientLimitsTest {
@@ -35,11 +43,14 @@ class ClientLimitsTest {
 
     private final TestServer server = new TestServer();
     private final TestService service = server.service;
+    private final GrpcClient clients = new GrpcClient(1);
+    private final List<GrpcChannel> nonReading = new ArrayList<>();
 
     private Handler<HttpServerRequest> plain = request -> request.response().end(Buffer.buffer(new byte[PAGE_BYTES]));
 
     @AfterEach
     void close() {
+        clients.close();
         server.close();
     }
 
@@ -53,16 +64,28 @@ class ClientLimitsTest {
                 .listen();
     }
 
-    private TestClient client(int port) {
-        return TestClient.connect(server, port);
+    private GrpcChannel client(int port) {
+        return TestServer.await(Future.fromCompletionStage(clients.connect(new Endpoint("127.0.0.1", port))));
     }
 
-    private static Future<Buffer> put(TestClient client, int bytes) {
-        return client.call(TestService.PUT, TestService.put("k", bytes));
+    /** Begins a call on its own connection, whose window is so small that responses wait in the server. */
+    private TestCall beginNonReading(int port, String path) {
+        GrpcChannel channel = TestServer.await(
+                Future.fromCompletionStage(clients.connectWithFixedWindow(new Endpoint("127.0.0.1", port), 100)));
+        nonReading.add(channel);
+        return new TestCall(channel, path);
     }
 
-    private void assertFails(Supplier<Future<Buffer>> call) {
-        assertThrows(AssertionError.class, () -> server.call(call));
+    private static TestCall beginPut(GrpcChannel client, int bytes) {
+        return new TestCall(client, TestService.PUT).send(TestService.put("k", bytes));
+    }
+
+    private static void put(GrpcChannel client, int bytes) {
+        beginPut(client, bytes).awaitResponse();
+    }
+
+    private static void assertFails(Executable call) {
+        assertThrows(AssertionError.class, call);
     }
 
     private boolean isAllReleased() {
@@ -72,15 +95,15 @@ class ClientLimitsTest {
     @Test
     void connectionsBeyondTheLimitAreClosed() {
         int port = serve(2, 100, 1 << 20);
-        TestClient first = client(port);
-        TestClient second = client(port);
-        server.call(() -> put(first, 10));
-        server.call(() -> put(second, 10));
+        GrpcChannel first = client(port);
+        GrpcChannel second = client(port);
+        put(first, 10);
+        put(second, 10);
         assertFails(() -> put(client(port), 10));
-        server.call(() -> put(first, 10));
-        TestServer.await(second.close());
+        put(first, 10);
+        second.close();
         server.until("the connection is closed", () -> server.connections().open() == 1);
-        server.call(() -> put(client(port), 10));
+        put(client(port), 10);
         assertTrue(server.connections().refused() >= 1);
     }
 
@@ -90,7 +113,7 @@ class ClientLimitsTest {
         int max = 64;
         int port = serve(max, 100, 1 << 20);
         Promise<Void> hold = service.holdPuts();
-        Future<Buffer> inFlight = begin(() -> put(client(port), 10));
+        TestCall inFlight = beginPut(client(port), 10);
         server.until("the put is in progress", () -> service.puts.get() == 1);
         List<RawConnection> idle = new ArrayList<>();
         try {
@@ -100,7 +123,7 @@ class ClientLimitsTest {
             server.until(
                     "an idle connection is closed", () -> server.connections().open() < max);
             hold.complete();
-            TestServer.await(inFlight);
+            inFlight.awaitResponse();
         } finally {
             for (RawConnection each : idle) {
                 each.close();
@@ -108,19 +131,12 @@ class ClientLimitsTest {
         }
     }
 
-    /** Makes a call that does not end yet. */
-    private Future<Buffer> begin(Supplier<Future<Buffer>> call) {
-        Promise<Buffer> result = Promise.promise();
-        server.vertx.runOnContext(v -> call.get().onComplete(result));
-        return result.future();
-    }
-
     @Test
     void callsBeyondTheLimitAreRefused() {
-        TestClient client = client(serve(10, 2, 1 << 20));
+        GrpcChannel client = client(serve(10, 2, 1 << 20));
         service.holdPuts();
-        begin(() -> put(client, 10));
-        begin(() -> put(client, 10));
+        beginPut(client, 10);
+        beginPut(client, 10);
         server.until("both are open", () -> service.puts.get() == 2);
         assertEquals(2, server.memory().openCalls());
         assertFails(() -> put(client, 10));
@@ -130,54 +146,51 @@ class ClientLimitsTest {
 
     @Test
     void aMessageMayTakeMoreMemoryThanTheShareOfItsEventLoop() {
-        TestClient client = client(serve(10, 100, 10 * VALUE_BYTES, 4));
-        server.call(() -> put(client, 5 * VALUE_BYTES));
+        GrpcChannel client = client(serve(10, 100, 10 * VALUE_BYTES, 4));
+        put(client, 5 * VALUE_BYTES);
     }
 
     /** When there is no memory left, connections that do not read are closed, and their memory is released. */
     @Test
     void connectionsThatDoNotReadResponsesAreClosed() {
         int port = serve(100, 1_000, 10 * VALUE_BYTES);
-        TestClient reader = client(port);
-        server.call(() -> put(reader, VALUE_BYTES));
-        TestClient silent = TestClient.notReading(server, port);
-        getFifteenTimes(silent);
+        GrpcChannel reader = client(port);
+        put(reader, VALUE_BYTES);
+        getFifteenTimes(port);
         ClientMemoryLimiter memory = server.memory();
         server.until("a connection is closed", () -> memory.closedConnections() > 0);
         server.until("responses are accepted", () -> memory.heldBytes() < memory.maxResponseBytes());
-        server.call(() -> reader.call(TestService.GET, TestService.key("k")));
-        TestServer.await(silent.close());
+        new TestCall(reader, TestService.GET).send(TestService.key("k")).awaitResponse();
+        nonReading.forEach(GrpcChannel::close);
         server.until("all memory is released", this::isAllReleased);
     }
 
     /** The task that sends more waits again and again, each time while it runs. */
     @Test
     void aStreamSendsAsFastAsItsClientReads() {
-        TestClient client = client(serve(10, 100, 100 * VALUE_BYTES));
-        server.call(() -> put(client, VALUE_BYTES));
-        assertEquals(copiesBytes(), server.call(() -> copies(client)).length());
+        GrpcChannel client = client(serve(10, 100, 100 * VALUE_BYTES));
+        put(client, VALUE_BYTES);
+        assertReceivesCopies(client);
         assertEquals(0, server.memory().closedConnections());
     }
 
     @Test
     void aStreamContinuesWhenOtherClientsReleaseMemory() {
         int port = serve(100, 1_000, 10 * VALUE_BYTES);
-        TestClient client = client(port);
-        server.call(() -> put(client, VALUE_BYTES));
-        TestClient silent = TestClient.notReading(server, port);
-        getFifteenTimes(silent);
+        GrpcChannel client = client(port);
+        put(client, VALUE_BYTES);
+        getFifteenTimes(port);
         server.until(
                 "there is no more memory for responses", () -> server.memory().refusedCalls() > 0);
-        assertEquals(copiesBytes(), server.call(() -> copies(client)).length());
-        TestServer.await(silent.close());
+        assertReceivesCopies(client);
+        nonReading.forEach(GrpcChannel::close);
     }
 
-    private static Future<Buffer> copies(TestClient client) {
-        return client.call(TestService.COPY, TestService.key("k"));
-    }
-
-    private static int copiesBytes() {
-        return TestService.COPIES * TestClient.framed(new byte[VALUE_BYTES]).length();
+    private static void assertReceivesCopies(GrpcChannel client) {
+        Buffer copies = new TestCall(client, TestService.COPY)
+                .send(TestService.key("k"))
+                .awaitResponse();
+        assertEquals(TestService.COPIES * VALUE_BYTES, copies.length());
     }
 
     /** Plain HTTP/2 requests count as well. */
@@ -187,7 +200,7 @@ class ClientLimitsTest {
         ClientMemoryLimiter memory = server.memory();
         try (RawConnection silent = new RawConnection(port, 0)) {
             for (int i = 0; i < 30; i++) {
-                silent.send(Http2.HEADERS, Http2.END_HEADERS | Http2.END_STREAM, 2 * i + 1, silent.block(get()));
+                silent.send(HEADERS, END_HEADERS | END_STREAM, 2 * i + 1, silent.block(get()));
             }
             server.until("a request is refused", () -> memory.refusedCalls() > 0);
             assertTrue(memory.heldBytes() <= 16 * PAGE_BYTES, () -> memory.heldBytes() + " bytes are held");
@@ -227,11 +240,10 @@ class ClientLimitsTest {
         int port = serve(100, 10_000, 100 << 20);
         try (RawConnection silent = new RawConnection(port, 0)) {
             byte[] first = silent.block(get());
-            silent.send(Http2.HEADERS, Http2.END_HEADERS | Http2.END_STREAM, 1, first);
+            silent.send(HEADERS, END_HEADERS | END_STREAM, 1, first);
             byte[] next = silent.block(get());
             silent.sendRepeatedly(
-                    requests - 1,
-                    i -> RawConnection.frame(Http2.HEADERS, Http2.END_HEADERS | Http2.END_STREAM, 2 * i + 3, next));
+                    requests - 1, i -> RawConnection.frame(HEADERS, END_HEADERS | END_STREAM, 2 * i + 3, next));
             server.until("responses wait to be sent", () -> begun.get() > requests / 10);
         }
         server.until("all requests are closed", this::isAllReleased);
@@ -244,12 +256,12 @@ class ClientLimitsTest {
         try (RawConnection reader = new RawConnection(port, 1 << 20)) {
             for (int i = 0; i < 50; i++) {
                 int id = 2 * i + 1;
-                reader.send(Http2.HEADERS, Http2.END_HEADERS | Http2.END_STREAM, id, reader.block(get()));
-                reader.sendNumber(Http2.WINDOW_UPDATE, 0, PAGE_BYTES);
-                String status = String.valueOf(
-                        reader.headers(reader.next(Http2.HEADERS)).status());
+                reader.send(HEADERS, END_HEADERS | END_STREAM, id, reader.block(get()));
+                reader.sendNumber(WINDOW_UPDATE, 0, PAGE_BYTES);
+                String status =
+                        String.valueOf(reader.headers(reader.next(HEADERS)).status());
                 assertEquals("200", status, "request " + i);
-                while (!reader.next(Http2.DATA).ends()) {
+                while (!reader.next(DATA).ends()) {
                     // A response takes several frames.
                 }
             }
@@ -266,9 +278,9 @@ class ClientLimitsTest {
         int port = serve(100, 2, 1 << 20);
         try (RawConnection client = new RawConnection(port, 1 << 20)) {
             for (int id = 1; id <= 5; id += 2) {
-                client.send(Http2.HEADERS, Http2.END_HEADERS | Http2.END_STREAM, id, client.block(get()));
+                client.send(HEADERS, END_HEADERS | END_STREAM, id, client.block(get()));
             }
-            RawConnection.Frame refused = client.next(Http2.HEADERS);
+            RawConnection.Frame refused = client.next(HEADERS);
             assertEquals(5, refused.stream());
             assertEquals("503", String.valueOf(client.headers(refused).status()));
             assertEquals(2, server.memory().openCalls());
@@ -287,16 +299,16 @@ class ClientLimitsTest {
         int port = serve(100, 1_000, 8 * BODY_BYTES);
         try (RawConnection silent = new RawConnection(port, 0)) {
             for (int id = 1; id <= 39; id += 2) {
-                silent.send(Http2.HEADERS, Http2.END_HEADERS, id, silent.block(get().method("POST")));
+                silent.send(HEADERS, END_HEADERS, id, silent.block(get().method("POST")));
             }
             Set<Integer> refused = new HashSet<>();
             Set<Integer> reset = new HashSet<>();
             while (reset.size() < 12) {
                 RawConnection.Frame frame = silent.next();
-                if (frame.type() == Http2.HEADERS) {
+                if (frame.type() == HEADERS) {
                     assertEquals("503", String.valueOf(silent.headers(frame).status()));
                     refused.add(frame.stream());
-                } else if (frame.type() == Http2.RST_STREAM) {
+                } else if (frame.type() == RST_STREAM) {
                     reset.add(frame.stream());
                 }
             }
@@ -316,26 +328,20 @@ class ClientLimitsTest {
         try (RawConnection client = new RawConnection(port, 0)) {
             Http2Headers headers = get().set("x-long", "l".repeat(10_000));
             for (int id = 1; id <= 19; id += 2) {
-                client.send(Http2.HEADERS, Http2.END_HEADERS | Http2.END_STREAM, id, client.block(headers));
+                client.send(HEADERS, END_HEADERS | END_STREAM, id, client.block(headers));
             }
             assertEquals(
-                    "503",
-                    String.valueOf(client.headers(client.next(Http2.HEADERS)).status()));
+                    "503", String.valueOf(client.headers(client.next(HEADERS)).status()));
             assertTrue(
                     server.memory().heldBytes() >= 70_000, () -> server.memory().heldBytes() + " bytes are held");
         }
         server.until("all memory is released", this::isAllReleased);
     }
 
-    private static Http2Headers get() {
-        return new DefaultHttp2Headers().method("GET").scheme("http").path("/").authority("127.0.0.1");
-    }
-
     /** Reads of a value of {@link #VALUE_BYTES} whose responses the client does not read. */
-    private void getFifteenTimes(TestClient silent) {
+    private void getFifteenTimes(int port) {
         for (int i = 0; i < 15; i++) {
-            server.call(() -> silent.beginPaused(TestService.GET)
-                    .compose(call -> call.end(TestClient.framed(TestService.key("k")))));
+            beginNonReading(port, TestService.GET).send(TestService.key("k"));
         }
     }
 
@@ -343,31 +349,29 @@ class ClientLimitsTest {
     @Test
     void unreadResponsesDoNotBlockRequests() {
         int port = serve(100, 1_000, 10 * VALUE_BYTES);
-        TestClient writer = client(port);
-        server.call(() -> put(writer, VALUE_BYTES));
-        TestClient silent = TestClient.notReading(server, port);
-        getFifteenTimes(silent);
+        GrpcChannel writer = client(port);
+        put(writer, VALUE_BYTES);
+        getFifteenTimes(port);
         server.until(
                 "there is no more memory for responses", () -> server.memory().refusedCalls() > 0);
-        server.call(() -> put(writer, VALUE_BYTES));
-        TestServer.await(silent.close());
+        put(writer, VALUE_BYTES);
+        nonReading.forEach(GrpcChannel::close);
     }
 
     /** Only the call is refused; the other calls of its connection continue. */
     @Test
     void incompleteMessagesBeyondTheMemoryAreRefused() {
         int port = serve(100, 1_000, 2 * VALUE_BYTES);
-        TestClient silent = TestClient.notReading(server, port);
-        Buffer half = TestClient.framed(TestService.put("k", VALUE_BYTES)).slice(0, 60_000);
+        byte[] half = Arrays.copyOf(GrpcChannel.framed(TestService.put("k", VALUE_BYTES)), 60_000);
         for (int i = 0; i < 3; i++) {
-            server.call(() -> silent.beginPaused(TestService.PUT).compose(call -> call.write(half)));
+            beginNonReading(port, TestService.PUT).write(half, false);
         }
-        HttpClientResponse refused = server.call(() -> silent.beginPaused(TestService.PUT)
-                .compose(call -> call.write(half).compose(v -> call.response())));
-        assertEquals(Integer.toString(TestService.OVERLOADED.code()), refused.getHeader("grpc-status"));
+        Http2Headers refused =
+                beginNonReading(port, TestService.PUT).write(half, false).awaitHeaders();
+        assertEquals(TestService.OVERLOADED.code(), refused.getInt("grpc-status", -1));
         assertEquals(1, server.memory().refusedCalls());
         assertEquals(0, service.puts.get());
-        TestServer.await(silent.close());
+        nonReading.forEach(GrpcChannel::close);
         server.until("all memory is released", this::isAllReleased);
     }
 
@@ -375,11 +379,10 @@ class ClientLimitsTest {
     @Test
     void requestThatEndsWithinAMessageFails() throws Exception {
         try (RawConnection client = new RawConnection(serve(100, 1_000, 1 << 20), 65_535)) {
-            client.send(Http2.HEADERS, Http2.END_HEADERS, 1, client.call(TestService.WATCH));
-            client.send(Http2.DATA, Http2.END_STREAM, 1, new byte[] {0, 0, 1, 0, 0});
+            client.send(HEADERS, END_HEADERS, 1, client.call(TestService.WATCH));
+            client.send(DATA, END_STREAM, 1, new byte[] {0, 0, 1, 0, 0});
             assertEquals(
-                    "13",
-                    String.valueOf(client.headers(client.next(Http2.HEADERS)).get("grpc-status")));
+                    "13", String.valueOf(client.headers(client.next(HEADERS)).get("grpc-status")));
         }
         assertEquals(0, service.openStreams.get());
     }
@@ -387,21 +390,21 @@ class ClientLimitsTest {
     /** An incomplete message counts as held memory until it is complete or its call is reset. */
     @Test
     void incompleteMessagesHoldMemory() {
-        TestClient silent = TestClient.notReading(server, serve(100, 1_000, 1 << 20));
+        int port = serve(100, 1_000, 1 << 20);
         ClientMemoryLimiter memory = server.memory();
-        Buffer message = TestClient.framed(TestService.put("k", VALUE_BYTES));
-        HttpClientRequest call = server.call(() -> silent.beginPaused(TestService.PUT));
-        server.call(() -> call.write(message.slice(0, 3)));
-        server.call(() -> call.write(message.slice(3, 50_000)));
+        byte[] message = GrpcChannel.framed(TestService.put("k", VALUE_BYTES));
+        TestCall call = beginNonReading(port, TestService.PUT);
+        call.write(Arrays.copyOfRange(message, 0, 3), false);
+        call.write(Arrays.copyOfRange(message, 3, 50_000), false);
         server.until("half of it counts", () -> memory.heldBytes() > 30_000);
-        server.call(() -> call.write(message.slice(50_000, message.length())));
+        call.write(Arrays.copyOfRange(message, 50_000, message.length), false);
         server.until("all of it counts", () -> memory.heldBytes() >= VALUE_BYTES);
-        server.call(call::end);
+        call.write(new byte[0], true);
         server.until("it is complete", () -> service.puts.get() == 1 && memory.heldBytes() == 0);
-        HttpClientRequest reset = server.call(() -> silent.beginPaused(TestService.PUT));
-        server.call(() -> reset.write(message.slice(0, 60_000)));
+        TestCall reset = beginNonReading(port, TestService.PUT);
+        reset.write(Arrays.copyOfRange(message, 0, 60_000), false);
         server.until("the second counts", () -> memory.heldBytes() > 30_000);
-        server.call(() -> reset.reset(8));
+        reset.cancel();
         server.until("it is released", () -> memory.heldBytes() == 0);
     }
 }

@@ -1,11 +1,21 @@
 package dev.rollcall.agent.grpc;
 
+import static dev.rollcall.agent.grpc.RawConnection.get;
+import static io.netty.handler.codec.http2.Http2Flags.ACK;
+import static io.netty.handler.codec.http2.Http2Flags.END_HEADERS;
+import static io.netty.handler.codec.http2.Http2Flags.END_STREAM;
+import static io.netty.handler.codec.http2.Http2FrameTypes.DATA;
+import static io.netty.handler.codec.http2.Http2FrameTypes.GO_AWAY;
+import static io.netty.handler.codec.http2.Http2FrameTypes.HEADERS;
+import static io.netty.handler.codec.http2.Http2FrameTypes.PING;
+import static io.netty.handler.codec.http2.Http2FrameTypes.PUSH_PROMISE;
+import static io.netty.handler.codec.http2.Http2FrameTypes.RST_STREAM;
+import static io.netty.handler.codec.http2.Http2FrameTypes.SETTINGS;
+import static io.netty.handler.codec.http2.Http2FrameTypes.WINDOW_UPDATE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.netty.handler.codec.http2.DefaultHttp2Headers;
-import io.netty.handler.codec.http2.Http2Headers;
-import java.nio.ByteBuffer;
+import io.netty.handler.codec.http2.Http2Error;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -46,38 +56,37 @@ class ConformanceTest {
     }
 
     /** Sends frames before the first request, while the protocol is not detected yet. */
-    private void assertGoAway(int code, Frames frames) throws Exception {
+    private void assertGoAway(Http2Error code, Frames frames) throws Exception {
         try (RawConnection client = new RawConnection(port, 65_535)) {
             frames.send(client);
             RawConnection.Frame frame = client.next();
-            while (frame.type() != Http2.GOAWAY) {
+            while (frame.type() != GO_AWAY) {
                 frame = client.next();
             }
-            assertEquals(code, ByteBuffer.wrap(frame.payload()).getInt(Integer.BYTES));
+            assertEquals(code, frame.error());
         }
     }
 
     /** RFC 9113, 5.1: an idle stream may receive HEADERS and PRIORITY only. */
     @Test
     void framesOnIdleStreamsAreConnectionErrors() throws Exception {
-        assertGoAway(Http2.PROTOCOL_ERROR, client -> client.sendNumber(Http2.RST_STREAM, 1, 8));
-        assertGoAway(Http2.PROTOCOL_ERROR, client -> client.sendNumber(Http2.WINDOW_UPDATE, 1, 100));
-        assertGoAway(Http2.PROTOCOL_ERROR, client -> client.send(Http2.DATA, 0, 1, new byte[1]));
+        assertGoAway(Http2Error.PROTOCOL_ERROR, client -> client.sendNumber(RST_STREAM, 1, 8));
+        assertGoAway(Http2Error.PROTOCOL_ERROR, client -> client.sendNumber(WINDOW_UPDATE, 1, 100));
+        assertGoAway(Http2Error.PROTOCOL_ERROR, client -> client.send(DATA, 0, 1, new byte[1]));
     }
 
     /** RFC 9113, 8.4. */
     @Test
     void pushPromiseFromAClientIsAConnectionError() throws Exception {
-        assertGoAway(
-                Http2.PROTOCOL_ERROR, client -> client.send(Http2.PUSH_PROMISE, Http2.END_HEADERS, 1, new byte[4]));
+        assertGoAway(Http2Error.PROTOCOL_ERROR, client -> client.send(PUSH_PROMISE, END_HEADERS, 1, new byte[4]));
     }
 
     /** RFC 9113, 6.9.1. */
     @Test
     void connectionWindowOverflowIsAConnectionError() throws Exception {
-        assertGoAway(Http2.FLOW_CONTROL_ERROR, client -> {
-            client.sendNumber(Http2.WINDOW_UPDATE, 0, Integer.MAX_VALUE);
-            client.sendNumber(Http2.WINDOW_UPDATE, 0, Integer.MAX_VALUE);
+        assertGoAway(Http2Error.FLOW_CONTROL_ERROR, client -> {
+            client.sendNumber(WINDOW_UPDATE, 0, Integer.MAX_VALUE);
+            client.sendNumber(WINDOW_UPDATE, 0, Integer.MAX_VALUE);
         });
     }
 
@@ -86,26 +95,24 @@ class ConformanceTest {
     @ValueSource(booleans = {true, false})
     void settingsAreSentOnceAndEachSettingsFrameIsAcknowledgedOnce(boolean grpc) throws Exception {
         try (RawConnection client = new RawConnection(port, 65_535)) {
-            client.send(Http2.SETTINGS, 0, 0);
+            client.send(SETTINGS, 0, 0);
             List<Integer> flags = new ArrayList<>();
             while (flags.size() < 3) {
-                flags.add(client.next(Http2.SETTINGS).flags());
+                flags.add(client.next(SETTINGS).flags());
             }
-            client.send(Http2.SETTINGS, Http2.ACK, 0);
+            client.send(SETTINGS, ACK, 0);
             client.send(
-                    Http2.HEADERS,
-                    Http2.END_HEADERS | Http2.END_STREAM,
-                    1,
-                    grpc ? client.call(TestService.GET) : client.block(get()));
-            client.send(Http2.SETTINGS, 0, 0);
-            client.send(Http2.PING, 0, 0, new byte[8]);
+                    HEADERS, END_HEADERS | END_STREAM, 1, grpc ? client.call(TestService.GET) : client.block(get()));
+            client.send(SETTINGS, 0, 0);
+            client.send(PING, 0, 0, new byte[8]);
             RawConnection.Frame frame = client.next();
-            for (; frame.type() != Http2.PING; frame = client.next()) {
-                if (frame.type() == Http2.SETTINGS) {
+            for (; frame.type() != PING; frame = client.next()) {
+                if (frame.type() == SETTINGS) {
                     flags.add(frame.flags());
                 }
             }
-            assertEquals(List.of(0, Http2.ACK, Http2.ACK, Http2.ACK), flags);
+            int ack = ACK;
+            assertEquals(List.of(0, ack, ack, ack), flags);
         }
     }
 
@@ -118,16 +125,15 @@ class ConformanceTest {
         int limited =
                 server.listen(server.ready(), new ConnectionLimits(maxStreams, 1_000, 30_000, KeepaliveTimes.DEFAULT));
         try (RawConnection client = new RawConnection(limited, 65_535)) {
-            client.next(Http2.SETTINGS);
-            client.send(Http2.SETTINGS, Http2.ACK, 0);
-            int flags = grpc ? Http2.END_HEADERS : Http2.END_HEADERS | Http2.END_STREAM;
+            client.next(SETTINGS);
+            client.send(SETTINGS, ACK, 0);
+            int flags = grpc ? END_HEADERS : END_HEADERS | END_STREAM;
             for (int i = 0; i <= maxStreams; i++) {
-                client.send(
-                        Http2.HEADERS, flags, 2 * i + 1, grpc ? client.call(TestService.WATCH) : client.block(get()));
+                client.send(HEADERS, flags, 2 * i + 1, grpc ? client.call(TestService.WATCH) : client.block(get()));
             }
-            RawConnection.Frame refused = client.next(Http2.RST_STREAM);
+            RawConnection.Frame refused = client.next(RST_STREAM);
             assertEquals(2 * maxStreams + 1, refused.stream());
-            assertEquals(Http2.REFUSED_STREAM, refused.number());
+            assertEquals(Http2Error.REFUSED_STREAM, refused.error());
         }
     }
 
@@ -139,16 +145,13 @@ class ConformanceTest {
                 if (stream == 5) {
                     client.setHeaderTableSize(0);
                 }
-                client.send(Http2.HEADERS, Http2.END_HEADERS, stream, client.call(TestService.PUT));
+                client.send(HEADERS, END_HEADERS, stream, client.call(TestService.PUT));
                 client.sendMessage(stream, TestService.put("k", 1));
                 assertEquals(
                         "200",
-                        String.valueOf(
-                                client.headers(client.next(Http2.HEADERS)).status()));
+                        String.valueOf(client.headers(client.next(HEADERS)).status()));
                 assertEquals(
-                        "0",
-                        String.valueOf(
-                                client.headers(client.next(Http2.HEADERS)).get("grpc-status")));
+                        "0", String.valueOf(client.headers(client.next(HEADERS)).get("grpc-status")));
             }
         }
     }
@@ -164,21 +167,17 @@ class ConformanceTest {
     @Test
     void headersOnAClosedStreamAreAStreamError() throws Exception {
         try (RawConnection client = new RawConnection(port, 65_535)) {
-            int flags = Http2.END_HEADERS | Http2.END_STREAM;
-            client.send(Http2.HEADERS, flags, 5, client.call(TestService.GET));
-            assertTrue(client.next(Http2.HEADERS).ends());
+            int flags = END_HEADERS | END_STREAM;
+            client.send(HEADERS, flags, 5, client.call(TestService.GET));
+            assertTrue(client.next(HEADERS).ends());
             for (int closed : new int[] {5, 3}) {
-                client.send(Http2.HEADERS, flags, closed, client.call(TestService.GET));
-                RawConnection.Frame reset = client.next(Http2.RST_STREAM);
+                client.send(HEADERS, flags, closed, client.call(TestService.GET));
+                RawConnection.Frame reset = client.next(RST_STREAM);
                 assertEquals(closed, reset.stream());
-                assertEquals(Http2.STREAM_CLOSED, reset.number());
+                assertEquals(Http2Error.STREAM_CLOSED, reset.error());
             }
-            client.send(Http2.HEADERS, flags, 7, client.call(TestService.GET));
-            assertEquals(7, client.next(Http2.HEADERS).stream());
+            client.send(HEADERS, flags, 7, client.call(TestService.GET));
+            assertEquals(7, client.next(HEADERS).stream());
         }
-    }
-
-    private static Http2Headers get() {
-        return new DefaultHttp2Headers().method("GET").scheme("http").path("/").authority("127.0.0.1");
     }
 }

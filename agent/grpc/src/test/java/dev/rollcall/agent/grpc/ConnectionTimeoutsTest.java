@@ -1,12 +1,17 @@
 package dev.rollcall.agent.grpc;
 
+import static dev.rollcall.agent.grpc.RawConnection.exchange;
+import static io.netty.handler.codec.http2.Http2Flags.ACK;
+import static io.netty.handler.codec.http2.Http2Flags.END_HEADERS;
+import static io.netty.handler.codec.http2.Http2Flags.END_STREAM;
+import static io.netty.handler.codec.http2.Http2FrameTypes.GO_AWAY;
+import static io.netty.handler.codec.http2.Http2FrameTypes.HEADERS;
+import static io.netty.handler.codec.http2.Http2FrameTypes.PING;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.registry.fixture.TcpKeepAlive;
-import io.netty.handler.codec.http2.DefaultHttp2Headers;
-import io.netty.handler.codec.http2.Http2Headers;
 import io.vertx.core.http.HttpServerRequest;
 import java.io.EOFException;
 import java.io.IOException;
@@ -22,7 +27,7 @@ import org.junit.jupiter.api.condition.OS;
 
 /** Tests the timeouts of inactive clients in every protocol, on ports with and without gRPC. */
 class ConnectionTimeoutsTest {
-    private static final int GET_FLAGS = Http2.END_HEADERS | Http2.END_STREAM;
+    private static final int GET_FLAGS = END_HEADERS | END_STREAM;
     private static final int TIMEOUT_MS = 30_000;
 
     private final TestServer server = new TestServer().http(ConnectionTimeoutsTest::respond);
@@ -62,15 +67,10 @@ class ConnectionTimeoutsTest {
         for (int port : List.of(serve(server.ready(), TIMEOUT_MS, keepalive), serve(null, TIMEOUT_MS, keepalive))) {
             try (RawConnection silent = new RawConnection(port, 65_535);
                     RawConnection plain = new RawConnection(port, 65_535)) {
-                Http2Headers get = new DefaultHttp2Headers()
-                        .method("GET")
-                        .scheme("http")
-                        .path("/")
-                        .authority("127.0.0.1");
-                plain.send(Http2.HEADERS, GET_FLAGS, 1, plain.block(get));
+                plain.send(HEADERS, GET_FLAGS, 1, plain.block(RawConnection.get()));
                 for (RawConnection client : List.of(silent, plain)) {
-                    assertEquals(0, client.next(Http2.PING).flags());
-                    assertThrows(EOFException.class, () -> client.next(Http2.GOAWAY));
+                    assertEquals(0, client.next(PING).flags());
+                    assertThrows(EOFException.class, () -> client.next(GO_AWAY));
                 }
             }
         }
@@ -81,9 +81,9 @@ class ConnectionTimeoutsTest {
     void anAcknowledgedPingKeepsTheConnectionOpen() throws Exception {
         int port = serve(server.ready(), TIMEOUT_MS, new KeepaliveTimes(5_000, 20, TIMEOUT_MS));
         try (RawConnection client = new RawConnection(port, 65_535)) {
-            client.send(Http2.PING, Http2.ACK, 0, client.next(Http2.PING).payload());
-            client.send(Http2.HEADERS, GET_FLAGS, 1, client.call(TestService.GET));
-            assertEquals(1, client.next(Http2.HEADERS).stream());
+            client.send(PING, ACK, 0, client.next(PING).payload());
+            client.send(HEADERS, GET_FLAGS, 1, client.call(TestService.GET));
+            assertEquals(1, client.next(HEADERS).stream());
         }
     }
 
@@ -91,14 +91,14 @@ class ConnectionTimeoutsTest {
     void incompleteHttp1RequestsTimeOut() throws Exception {
         for (int port :
                 List.of(serve(server.ready(), 50, KeepaliveTimes.DEFAULT), serve(null, 50, KeepaliveTimes.DEFAULT))) {
-            assertEquals("", responses(port, "GET / HTTP/1.1\r\nHost: x\r\n"));
-            assertEquals("", responses(port, "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\nbod"));
+            assertEquals("", exchange(port, "GET / HTTP/1.1\r\nHost: x\r\n"));
+            assertEquals("", exchange(port, "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\nbod"));
         }
     }
 
     @Test
     void idleHttp1ConnectionsAreClosed() throws Exception {
-        String responses = responses(
+        String responses = exchange(
                 serve(server.ready(), 50, KeepaliveTimes.DEFAULT),
                 "GET / HTTP/1.1\r\nHost: x\r\n\r\n".repeat(2) + "GET");
         assertEquals(3, responses.split("done", -1).length, responses);
@@ -111,8 +111,8 @@ class ConnectionTimeoutsTest {
         try (Socket events = connect(port, "GET /events HTTP/1.1\r\nHost: x\r\n\r\n")) {
             assertTrue(events.getInputStream().read() > 0);
             // Two later connections time out in the meantime.
-            responses(port, "GET / HTTP/1.1\r\nHost: x\r\n\r\n");
-            responses(port, "GET /");
+            exchange(port, "GET / HTTP/1.1\r\nHost: x\r\n\r\n");
+            exchange(port, "GET /");
             server.until(
                     "only the event stream is left", () -> server.connections().open() == 1);
         }
@@ -123,12 +123,5 @@ class ConnectionTimeoutsTest {
         socket.setSoTimeout(TIMEOUT_MS);
         socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
         return socket;
-    }
-
-    /** What the server sends until it closes the connection. */
-    private static String responses(int port, String sent) throws IOException {
-        try (Socket socket = connect(port, sent)) {
-            return new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
-        }
     }
 }

@@ -1,5 +1,15 @@
 package dev.rollcall.agent.grpc;
 
+import static io.netty.handler.codec.http2.Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE;
+import static io.netty.handler.codec.http2.Http2Flags.END_HEADERS;
+import static io.netty.handler.codec.http2.Http2Flags.END_STREAM;
+import static io.netty.handler.codec.http2.Http2FrameTypes.CONTINUATION;
+import static io.netty.handler.codec.http2.Http2FrameTypes.DATA;
+import static io.netty.handler.codec.http2.Http2FrameTypes.HEADERS;
+import static io.netty.handler.codec.http2.Http2FrameTypes.PING;
+import static io.netty.handler.codec.http2.Http2FrameTypes.PRIORITY;
+import static io.netty.handler.codec.http2.Http2FrameTypes.RST_STREAM;
+import static io.netty.handler.codec.http2.Http2FrameTypes.WINDOW_UPDATE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -7,13 +17,15 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
-import java.io.ByteArrayOutputStream;
+import dev.rollcall.agent.channel.FrameChannel;
+import dev.rollcall.agent.channel.GrpcChannel;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
+import io.netty.handler.codec.http2.Http2CodecUtil;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -56,9 +68,9 @@ class GrpcConnectionFuzzTest {
                 sendDamaged(new SplittableRandom(first + i));
                 if (i % 100 == 0) {
                     int id = 2 * i / 100 + 1;
-                    other.send(Http2.HEADERS, Http2.END_HEADERS, id, other.call(TestService.PUT));
+                    other.send(HEADERS, END_HEADERS, id, other.call(TestService.PUT));
                     other.sendMessage(id, TestService.put("other", 10));
-                    assertEquals(id, other.next(Http2.DATA).stream(), "from seed " + first + ", round " + i);
+                    assertEquals(id, other.next(DATA).stream(), "from seed " + first + ", round " + i);
                 }
                 List<ILoggingEvent> errors = List.copyOf(log.list).stream()
                         .filter(event -> event.getLevel().isGreaterOrEqual(Level.WARN))
@@ -98,16 +110,12 @@ class GrpcConnectionFuzzTest {
 
     /** Valid calls with up to three damages. */
     private static byte[] bytes(SplittableRandom random) throws Exception {
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        out.write(Http2.PREFACE.getBytes(StandardCharsets.US_ASCII));
-        Frames frames = new Frames(out, random);
-        ByteBuf window = Unpooled.buffer().writeShort(Http2.SETTING_INITIAL_WINDOW_SIZE);
-        frames.add(Http2.SETTINGS, 0, 0, frames.bytes(window.writeInt(random.nextInt(70_000))));
+        Frames frames = new Frames(random);
         int calls = 1 + random.nextInt(MAX_CALLS);
         for (int i = 0; i < calls; i++) {
             frames.call(2 * i + 1);
         }
-        byte[] all = out.toByteArray();
+        byte[] all = RawConnection.written(frames.channel);
         for (int damages = random.nextInt(4); damages > 0; damages--) {
             all = damaged(all, random);
         }
@@ -115,7 +123,7 @@ class GrpcConnectionFuzzTest {
     }
 
     private static byte[] damaged(byte[] bytes, SplittableRandom random) {
-        int preface = Http2.PREFACE.length();
+        int preface = Http2CodecUtil.connectionPrefaceBuf().readableBytes();
         int at = random.nextInt(8) == 0 ? 0 : preface + random.nextInt(bytes.length - preface);
         switch (random.nextInt(4)) {
             case 0 -> bytes[at] ^= (byte) (1 << random.nextInt(8));
@@ -135,45 +143,45 @@ class GrpcConnectionFuzzTest {
 
     /** Writes valid frames in a random order that is valid, too. */
     private static final class Frames {
-        private final ByteArrayOutputStream out;
+        private final EmbeddedChannel channel = new EmbeddedChannel();
         private final SplittableRandom random;
-        private final HeaderBlocks blocks = new HeaderBlocks();
+        private final FrameChannel frames;
 
-        Frames(ByteArrayOutputStream out, SplittableRandom random) {
-            this.out = out;
+        Frames(SplittableRandom random) {
             this.random = random;
+            frames = new FrameChannel(
+                    channel, random.nextInt(70_000), new DefaultHttp2HeadersDecoder(), new FrameChannel.Listener());
         }
 
         void call(int id) throws Exception {
             boolean watches = random.nextInt(3) == 0;
-            byte[] block = blocks.call(watches ? TestService.WATCH : TestService.PUT);
+            byte[] block = ByteBufUtil.getBytes(
+                    frames.encode(RawConnection.callHeaders(watches ? TestService.WATCH : TestService.PUT)));
             int cut = random.nextInt(block.length);
             if (random.nextBoolean()) {
-                add(Http2.HEADERS, Http2.END_HEADERS, id, block);
+                add(HEADERS, END_HEADERS, id, block);
             } else {
-                add(Http2.HEADERS, 0, id, Arrays.copyOf(block, cut));
-                add(Http2.CONTINUATION, Http2.END_HEADERS, id, Arrays.copyOfRange(block, cut, block.length));
+                add(HEADERS, 0, id, Arrays.copyOf(block, cut));
+                add(CONTINUATION, END_HEADERS, id, Arrays.copyOfRange(block, cut, block.length));
             }
-            byte[] message = RawConnection.message(
-                    watches ? TestService.key("k") : TestService.put("k", random.nextInt(30_000)));
+            byte[] message =
+                    GrpcChannel.framed(watches ? TestService.key("k") : TestService.put("k", random.nextInt(30_000)));
             for (int at = 0; at < message.length; ) {
                 noise(id);
-                int to = Math.min(message.length, at + 1 + random.nextInt(Http2.MAX_FRAME_BYTES));
+                int to = Math.min(message.length, at + 1 + random.nextInt(DEFAULT_MAX_FRAME_SIZE));
                 boolean last = to == message.length && !watches;
-                add(Http2.DATA, last ? Http2.END_STREAM : 0, id, Arrays.copyOfRange(message, at, to));
+                add(DATA, last ? END_STREAM : 0, id, Arrays.copyOfRange(message, at, to));
                 at = to;
             }
         }
 
         private void noise(int id) {
             switch (random.nextInt(12)) {
-                case 0 -> add(Http2.PING, 0, 0, new byte[8]);
-                case 1 ->
-                    add(Http2.WINDOW_UPDATE, 0, 0, bytes(Unpooled.buffer().writeInt(1 + random.nextInt(1 << 20))));
-                case 2 ->
-                    add(Http2.WINDOW_UPDATE, 0, id, bytes(Unpooled.buffer().writeInt(1 + random.nextInt(1 << 20))));
-                case 3 -> add(Http2.RST_STREAM, 0, id, bytes(Unpooled.buffer().writeInt(8)));
-                case 4 -> add(Http2.PRIORITY, 0, id, new byte[5]);
+                case 0 -> add(PING, 0, 0, new byte[8]);
+                case 1 -> addNumber(WINDOW_UPDATE, 0, 1 + random.nextInt(1 << 20));
+                case 2 -> addNumber(WINDOW_UPDATE, id, 1 + random.nextInt(1 << 20));
+                case 3 -> addNumber(RST_STREAM, id, 8);
+                case 4 -> add(PRIORITY, 0, id, new byte[5]);
                 case 5 -> add(20 + random.nextInt(200), random.nextInt(256), id, new byte[random.nextInt(20)]);
                 case 6 -> add(random.nextInt(10), random.nextInt(256), random.nextInt(9), new byte[random.nextInt(20)]);
                 default -> {
@@ -183,18 +191,11 @@ class GrpcConnectionFuzzTest {
         }
 
         void add(int type, int flags, int stream, byte... payload) {
-            ByteBuf frame = Unpooled.buffer()
-                    .writeMedium(payload.length)
-                    .writeByte(type)
-                    .writeByte(flags)
-                    .writeInt(stream);
-            out.writeBytes(bytes(frame.writeBytes(payload)));
+            frames.write(payload.length, type, flags, stream).writeBytes(payload);
         }
 
-        byte[] bytes(ByteBuf buffer) {
-            byte[] bytes = new byte[buffer.readableBytes()];
-            buffer.readBytes(bytes);
-            return bytes;
+        private void addNumber(int type, int stream, int number) {
+            frames.write(Integer.BYTES, type, 0, stream).writeInt(number);
         }
     }
 }

@@ -1,12 +1,29 @@
 package dev.rollcall.agent.grpc;
 
+import static io.netty.handler.codec.http2.Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE;
+import static io.netty.handler.codec.http2.Http2Flags.ACK;
+import static io.netty.handler.codec.http2.Http2Flags.END_HEADERS;
+import static io.netty.handler.codec.http2.Http2Flags.END_STREAM;
+import static io.netty.handler.codec.http2.Http2Flags.PADDED;
+import static io.netty.handler.codec.http2.Http2FrameTypes.CONTINUATION;
+import static io.netty.handler.codec.http2.Http2FrameTypes.DATA;
+import static io.netty.handler.codec.http2.Http2FrameTypes.GO_AWAY;
+import static io.netty.handler.codec.http2.Http2FrameTypes.HEADERS;
+import static io.netty.handler.codec.http2.Http2FrameTypes.PING;
+import static io.netty.handler.codec.http2.Http2FrameTypes.PUSH_PROMISE;
+import static io.netty.handler.codec.http2.Http2FrameTypes.RST_STREAM;
+import static io.netty.handler.codec.http2.Http2FrameTypes.SETTINGS;
+import static io.netty.handler.codec.http2.Http2FrameTypes.WINDOW_UPDATE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.grpc.RawConnection.Frame;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -48,10 +65,10 @@ class GrpcConnectionTest {
     @Test
     void settingsAreSentBeforeTheFirstRequest() throws Exception {
         try (RawConnection client = connect()) {
-            assertEquals(Http2.SETTINGS, client.next().type());
+            assertEquals(SETTINGS, client.next().type());
             Frame acknowledgement = client.next();
-            assertEquals(Http2.SETTINGS, acknowledgement.type());
-            assertEquals(Http2.ACK, acknowledgement.flags());
+            assertEquals(SETTINGS, acknowledgement.type());
+            assertEquals(ACK, acknowledgement.flags());
             put(client, 1, "k", 10);
             assertOk(client, 1);
         }
@@ -64,12 +81,12 @@ class GrpcConnectionTest {
         int starting = server.listen(gate, ConnectionLimits.DEFAULT);
         try (RawConnection waiting = new RawConnection(starting, 65_535);
                 RawConnection sending = new RawConnection(starting, 65_535)) {
-            sending.send(Http2.HEADERS, Http2.END_HEADERS, 1, sending.call(PUT));
-            assertEquals(Http2.REFUSED_STREAM, sending.next(Http2.RST_STREAM).number());
+            sending.send(HEADERS, END_HEADERS, 1, sending.call(PUT));
+            assertEquals(Http2Error.REFUSED_STREAM, sending.next(RST_STREAM).error());
             assertTrue(waiting.silent());
             gate.open(service.service());
-            assertEquals(Http2.SETTINGS, waiting.next().type());
-            assertEquals(Http2.ACK, waiting.next().flags());
+            assertEquals(SETTINGS, waiting.next().type());
+            assertEquals(ACK, waiting.next().flags());
             for (RawConnection client : List.of(waiting, sending)) {
                 put(client, 3, "k", 10);
                 assertOk(client, 3);
@@ -83,7 +100,7 @@ class GrpcConnectionTest {
         try (RawConnection client = new RawConnection(limited, 65_535);
                 Socket silent = new Socket(InetAddress.getLoopbackAddress(), limited)) {
             assertTrue(silent.getInputStream().read() < 0);
-            assertEquals("", RawConnection.exchange(limited, Http2.PREFACE.substring(0, 10)));
+            assertEquals("", RawConnection.exchange(limited, "PRI * HTTP"));
             put(client, 1, "k", 1);
             assertOk(client, 1);
         }
@@ -96,16 +113,16 @@ class GrpcConnectionTest {
             byte[] padded = new byte[1 + 5 + 3 + 4];
             padded[0] = 4;
             System.arraycopy(block, 0, padded, 6, 3);
-            client.send(Http2.HEADERS, Http2.PADDED | Http2.WITH_PRIORITY, 1, padded);
-            client.send(Http2.CONTINUATION, 0, 1, Arrays.copyOfRange(block, 3, 5));
-            client.send(Http2.CONTINUATION, Http2.END_HEADERS, 1, Arrays.copyOfRange(block, 5, block.length));
-            byte[] message = RawConnection.message(TestService.put("k", 300));
+            client.send(HEADERS, PADDED | Http2Flags.PRIORITY, 1, padded);
+            client.send(CONTINUATION, 0, 1, Arrays.copyOfRange(block, 3, 5));
+            client.send(CONTINUATION, END_HEADERS, 1, Arrays.copyOfRange(block, 5, block.length));
+            byte[] message = GrpcChannel.framed(TestService.put("k", 300));
             for (int at = 0; at < message.length; at++) {
-                client.send(Http2.DATA, Http2.PADDED, 1, (byte) 1, message[at], (byte) 0);
-                client.send(Http2.DATA, 0, 1);
+                client.send(DATA, PADDED, 1, (byte) 1, message[at], (byte) 0);
+                client.send(DATA, 0, 1);
             }
             client.send(99, 0, 1, (byte) 1);
-            client.send(Http2.DATA, Http2.END_STREAM, 1);
+            client.send(DATA, END_STREAM, 1);
             assertOk(client, 1);
             assertEquals(1, service.puts.get());
         }
@@ -118,17 +135,17 @@ class GrpcConnectionTest {
             assertOk(client, 1);
             get(client, 3, "k");
             ByteArrayOutputStream response = new ByteArrayOutputStream();
-            response.write(client.next(Http2.DATA).payload());
+            response.write(client.next(DATA).payload());
             assertEquals(100, response.size());
 
             put(client, 5, "other", 1);
             assertOk(client, 5);
 
-            client.sendNumber(Http2.WINDOW_UPDATE, 3, 1_000_000);
+            client.sendNumber(WINDOW_UPDATE, 3, 1_000_000);
             Frame frame = client.next();
             for (; !frame.ends(); frame = client.next()) {
                 assertEquals(3, frame.stream());
-                assertTrue(frame.payload().length <= Http2.MAX_FRAME_BYTES);
+                assertTrue(frame.payload().length <= DEFAULT_MAX_FRAME_SIZE);
                 response.write(frame.payload());
             }
             assertTrue(response.size() > 40_000);
@@ -144,12 +161,12 @@ class GrpcConnectionTest {
             int sent = assertOk(client, 1);
             get(client, 3, "k");
             while (sent < 65_535) {
-                sent += client.next(Http2.DATA).payload().length;
+                sent += client.next(DATA).payload().length;
             }
             assertEquals(65_535, sent);
-            client.send(Http2.PING, 0, 0, new byte[8]);
-            assertEquals(Http2.PING, client.next().type());
-            client.sendNumber(Http2.WINDOW_UPDATE, 0, 1_000_000);
+            client.send(PING, 0, 0, new byte[8]);
+            assertEquals(PING, client.next().type());
+            client.sendNumber(WINDOW_UPDATE, 0, 1_000_000);
             assertEquals(
                     "0", client.headers(trailers(client)).get("grpc-status").toString());
         }
@@ -160,7 +177,7 @@ class GrpcConnectionTest {
     void callsSendWhileOthersKeepTheConnectionBusy() throws Exception {
         int large = TestService.MAX_MESSAGE_BYTES - 100;
         try (RawConnection client = new RawConnection(port, 1 << 30)) {
-            client.sendNumber(Http2.WINDOW_UPDATE, 0, 1 << 30);
+            client.sendNumber(WINDOW_UPDATE, 0, 1 << 30);
             put(client, 1, "large", large);
             assertOk(client, 1);
             Promise<Void> hold = service.holdPuts();
@@ -182,10 +199,9 @@ class GrpcConnectionTest {
         assertEquals(20_000, streams);
         try (RawConnection client = connect()) {
             byte[] first = client.call(WATCH);
-            client.send(Http2.HEADERS, Http2.END_HEADERS, 1, first);
+            client.send(HEADERS, END_HEADERS, 1, first);
             byte[] next = client.call(WATCH);
-            client.sendRepeatedly(
-                    streams - 2, i -> RawConnection.frame(Http2.HEADERS, Http2.END_HEADERS, 2 * i + 3, next));
+            client.sendRepeatedly(streams - 2, i -> RawConnection.frame(HEADERS, END_HEADERS, 2 * i + 3, next));
             server.until("all streams are open", () -> service.openStreams.get() == streams - 1);
             put(client, 2 * streams - 1, "k", 1);
             assertOk(client, 2 * streams - 1);
@@ -198,9 +214,9 @@ class GrpcConnectionTest {
     void aResetCancelsOneCallOnly() throws Exception {
         try (RawConnection client = connect()) {
             for (int id = 1; id < 200; id += 2) {
-                client.send(Http2.HEADERS, Http2.END_HEADERS, id, client.call(GET));
-                client.send(Http2.DATA, 0, id, RawConnection.message(TestService.key("k")));
-                client.sendNumber(Http2.RST_STREAM, id, 8);
+                client.send(HEADERS, END_HEADERS, id, client.call(GET));
+                client.send(DATA, 0, id, GrpcChannel.framed(TestService.key("k")));
+                client.sendNumber(RST_STREAM, id, 8);
             }
             put(client, 201, "k", 1);
             Frame frame = client.next();
@@ -215,14 +231,13 @@ class GrpcConnectionTest {
     @Test
     void framesOfAResetStreamAreIgnored() throws Exception {
         try (RawConnection client = connect()) {
-            client.send(Http2.HEADERS, Http2.END_HEADERS, 1, client.call(WATCH));
-            client.send(Http2.DATA, 0, 1, RawConnection.message(TestService.key("k")));
-            client.next(Http2.DATA);
-            client.sendNumber(Http2.RST_STREAM, 1, 8);
-            client.send(Http2.DATA, 0, 1, RawConnection.message(TestService.key("other")));
-            client.sendNumber(Http2.WINDOW_UPDATE, 1, 10);
-            client.send(
-                    Http2.HEADERS, Http2.END_HEADERS | Http2.END_STREAM, 1, client.block(new DefaultHttp2Headers()));
+            client.send(HEADERS, END_HEADERS, 1, client.call(WATCH));
+            client.send(DATA, 0, 1, GrpcChannel.framed(TestService.key("k")));
+            client.next(DATA);
+            client.sendNumber(RST_STREAM, 1, 8);
+            client.send(DATA, 0, 1, GrpcChannel.framed(TestService.key("other")));
+            client.sendNumber(WINDOW_UPDATE, 1, 10);
+            client.send(HEADERS, END_HEADERS | END_STREAM, 1, client.block(new DefaultHttp2Headers()));
             put(client, 3, "k", 1);
             assertOk(client, 3);
             assertEquals(1, service.cancelledStreams.get());
@@ -239,7 +254,7 @@ class GrpcConnectionTest {
             put(client, 7, "k", 1);
             server.until("the put is in progress", () -> service.puts.get() == 1);
             TestServer.await(closing.close());
-            assertGoAway(client, 7, Http2.NO_ERROR);
+            assertGoAway(client, 7, Http2Error.NO_ERROR);
             assertTrue(client.ends());
         }
         hold.complete();
@@ -250,19 +265,19 @@ class GrpcConnectionTest {
     void drainingLosesNoCall() throws Exception {
         Promise<Void> hold = service.holdPuts();
         try (RawConnection client = connect()) {
-            client.send(Http2.HEADERS, Http2.END_HEADERS, 1, client.call(WATCH));
+            client.send(HEADERS, END_HEADERS, 1, client.call(WATCH));
             put(client, 3, "k", 1);
             server.until("the put is in progress", () -> service.puts.get() == 1);
             Future<Void> drained = server.connections().drain();
-            assertGoAway(client, Integer.MAX_VALUE, Http2.NO_ERROR);
+            assertGoAway(client, Integer.MAX_VALUE, Http2Error.NO_ERROR);
             put(client, 5, "crossed", 1);
-            client.send(Http2.PING, Http2.ACK, 0, client.next(Http2.PING).payload());
+            client.send(PING, ACK, 0, client.next(PING).payload());
             server.until("both puts are in progress", () -> service.puts.get() == 2);
             assertFalse(drained.isComplete());
             hold.complete();
             assertOk(client, 3);
             assertOk(client, 5);
-            assertGoAway(client, 5, Http2.NO_ERROR);
+            assertGoAway(client, 5, Http2Error.NO_ERROR);
             TestServer.await(drained);
         }
     }
@@ -273,13 +288,13 @@ class GrpcConnectionTest {
                 server.ready(), new ConnectionLimits(1_000, 1_000, 30_000, new KeepaliveTimes(5_000, 20, 1_000)));
         try (RawConnection client = new RawConnection(limited, 65_535);
                 RawConnection silent = new RawConnection(limited, 65_535)) {
-            silent.send(Http2.HEADERS, Http2.END_HEADERS, 1, silent.call(WATCH));
-            client.send(Http2.HEADERS, Http2.END_HEADERS, 1, client.call(WATCH));
+            silent.send(HEADERS, END_HEADERS, 1, silent.call(WATCH));
+            client.send(HEADERS, END_HEADERS, 1, client.call(WATCH));
             server.until("both streams are open", () -> service.openStreams.get() == 2);
             while (service.openStreams.get() == 2) {
-                client.send(Http2.PING, Http2.ACK, 0, client.next(Http2.PING).payload());
+                client.send(PING, ACK, 0, client.next(PING).payload());
             }
-            client.next(Http2.PING);
+            client.next(PING);
             assertEquals(1, service.openStreams.get());
         }
     }
@@ -288,38 +303,38 @@ class GrpcConnectionTest {
     @Test
     void aClientThatPingsTooOftenIsDisconnected() throws Exception {
         try (RawConnection client = connect()) {
-            client.send(Http2.HEADERS, Http2.END_HEADERS, 1, client.call(WATCH));
+            client.send(HEADERS, END_HEADERS, 1, client.call(WATCH));
             for (int i = 0; i < 3; i++) {
-                client.send(Http2.PING, 0, 0, new byte[8]);
-                assertEquals(Http2.ACK, client.next(Http2.PING).flags());
+                client.send(PING, 0, 0, new byte[8]);
+                assertEquals(ACK, client.next(PING).flags());
             }
             put(client, 3, "k", 1);
             assertOk(client, 3);
             for (int i = 0; i < 3; i++) {
-                client.send(Http2.PING, 0, 0, new byte[8]);
-                assertEquals(Http2.ACK, client.next(Http2.PING).flags());
+                client.send(PING, 0, 0, new byte[8]);
+                assertEquals(ACK, client.next(PING).flags());
             }
-            client.send(Http2.PING, 0, 0, new byte[8]);
-            byte[] goAway = client.next(Http2.GOAWAY).payload();
-            assertEquals(Http2.ENHANCE_YOUR_CALM, goAway[7]);
+            client.send(PING, 0, 0, new byte[8]);
+            byte[] goAway = client.next(GO_AWAY).payload();
+            assertEquals(Http2Error.ENHANCE_YOUR_CALM.code(), goAway[7]);
             assertEquals("too_many_pings", new String(goAway, 8, goAway.length - 8, StandardCharsets.US_ASCII));
         }
     }
 
     @Test
     void protocolErrorsCloseTheConnection() throws Exception {
-        int last = Http2.END_HEADERS;
-        assertCloses(Http2.FRAME_SIZE_ERROR, client -> client.send(Http2.DATA, 0, 1, new byte[16_385]));
-        assertCloses(Http2.PROTOCOL_ERROR, client -> client.send(Http2.DATA, 0, 0, new byte[1]));
-        assertCloses(Http2.PROTOCOL_ERROR, client -> client.send(Http2.DATA, 0, 9, new byte[1]));
-        assertCloses(Http2.PROTOCOL_ERROR, client -> client.send(Http2.HEADERS, last, 2, client.call(PUT)));
-        assertCloses(Http2.PROTOCOL_ERROR, client -> client.send(Http2.PUSH_PROMISE, last, 1, new byte[4]));
-        assertCloses(Http2.PROTOCOL_ERROR, client -> client.sendNumber(Http2.WINDOW_UPDATE, 0, 0));
-        assertCloses(Http2.FLOW_CONTROL_ERROR, client -> client.sendNumber(Http2.WINDOW_UPDATE, 0, Integer.MAX_VALUE));
-        assertCloses(Http2.COMPRESSION_ERROR, client -> client.send(Http2.HEADERS, last, 3, (byte) 0xff, (byte) 0xff));
-        assertCloses(Http2.PROTOCOL_ERROR, client -> {
-            client.send(Http2.HEADERS, 0, 3, client.call(PUT));
-            client.send(Http2.PING, 0, 0, new byte[8]);
+        int last = END_HEADERS;
+        assertCloses(Http2Error.FRAME_SIZE_ERROR, client -> client.send(DATA, 0, 1, new byte[16_385]));
+        assertCloses(Http2Error.PROTOCOL_ERROR, client -> client.send(DATA, 0, 0, new byte[1]));
+        assertCloses(Http2Error.PROTOCOL_ERROR, client -> client.send(DATA, 0, 9, new byte[1]));
+        assertCloses(Http2Error.PROTOCOL_ERROR, client -> client.send(HEADERS, last, 2, client.call(PUT)));
+        assertCloses(Http2Error.PROTOCOL_ERROR, client -> client.send(PUSH_PROMISE, last, 1, new byte[4]));
+        assertCloses(Http2Error.PROTOCOL_ERROR, client -> client.sendNumber(WINDOW_UPDATE, 0, 0));
+        assertCloses(Http2Error.FLOW_CONTROL_ERROR, client -> client.sendNumber(WINDOW_UPDATE, 0, Integer.MAX_VALUE));
+        assertCloses(Http2Error.COMPRESSION_ERROR, client -> client.send(HEADERS, last, 3, (byte) 0xff, (byte) 0xff));
+        assertCloses(Http2Error.PROTOCOL_ERROR, client -> {
+            client.send(HEADERS, 0, 3, client.call(PUT));
+            client.send(PING, 0, 0, new byte[8]);
         });
     }
 
@@ -328,25 +343,25 @@ class GrpcConnectionTest {
     void floodsCloseTheConnection() throws Exception {
         int frames = 10_000;
         port = server.listen(server.ready(), new ConnectionLimits(1_000, 100, 30_000, KeepaliveTimes.DEFAULT));
-        assertCloses(Http2.ENHANCE_YOUR_CALM, client -> {
-            client.send(Http2.HEADERS, 0, 3, client.call(PUT));
-            client.sendRepeatedly(frames, i -> RawConnection.frame(Http2.CONTINUATION, 0, 3));
+        assertCloses(Http2Error.ENHANCE_YOUR_CALM, client -> {
+            client.send(HEADERS, 0, 3, client.call(PUT));
+            client.sendRepeatedly(frames, i -> RawConnection.frame(CONTINUATION, 0, 3));
         });
         assertCloses(
-                Http2.ENHANCE_YOUR_CALM,
-                client -> client.sendRepeatedly(frames, i -> RawConnection.frame(Http2.DATA, 0, 1)));
+                Http2Error.ENHANCE_YOUR_CALM,
+                client -> client.sendRepeatedly(frames, i -> RawConnection.frame(DATA, 0, 1)));
         assertCloses(
-                Http2.ENHANCE_YOUR_CALM,
-                client -> client.sendRepeatedly(frames, i -> RawConnection.frame(Http2.SETTINGS, 0, 0)));
-        assertCloses(Http2.ENHANCE_YOUR_CALM, client -> {
-            client.send(Http2.HEADERS, Http2.END_HEADERS, 3, client.call(GET));
+                Http2Error.ENHANCE_YOUR_CALM,
+                client -> client.sendRepeatedly(frames, i -> RawConnection.frame(SETTINGS, 0, 0)));
+        assertCloses(Http2Error.ENHANCE_YOUR_CALM, client -> {
+            client.send(HEADERS, END_HEADERS, 3, client.call(GET));
             byte[] call = client.call(GET);
             byte[] cancel = {0, 0, 0, 8};
             client.sendRepeatedly(
                     frames,
                     i -> i % 2 == 0
-                            ? RawConnection.frame(Http2.HEADERS, Http2.END_HEADERS, i + 5, call)
-                            : RawConnection.frame(Http2.RST_STREAM, 0, i + 4, cancel));
+                            ? RawConnection.frame(HEADERS, END_HEADERS, i + 5, call)
+                            : RawConnection.frame(RST_STREAM, 0, i + 4, cancel));
         });
     }
 
@@ -355,10 +370,10 @@ class GrpcConnectionTest {
     void settingsCountMoreWhileManyStreamsAreOpen() throws Exception {
         int streams = 2_000;
         port = server.listen(server.ready(), new ConnectionLimits(2 * streams, 100, 30_000, KeepaliveTimes.DEFAULT));
-        assertCloses(Http2.ENHANCE_YOUR_CALM, client -> {
+        assertCloses(Http2Error.ENHANCE_YOUR_CALM, client -> {
             byte[] call = client.call(WATCH);
-            client.sendRepeatedly(streams, i -> RawConnection.frame(Http2.HEADERS, Http2.END_HEADERS, 2 * i + 3, call));
-            client.sendRepeatedly(10, i -> RawConnection.frame(Http2.SETTINGS, 0, 0));
+            client.sendRepeatedly(streams, i -> RawConnection.frame(HEADERS, END_HEADERS, 2 * i + 3, call));
+            client.sendRepeatedly(10, i -> RawConnection.frame(SETTINGS, 0, 0));
         });
     }
 
@@ -370,26 +385,20 @@ class GrpcConnectionTest {
         try (OutputStream gzip = new GZIPOutputStream(compressed)) {
             gzip.write(TestService.put("large", TestService.MAX_MESSAGE_BYTES - 100));
         }
-        byte[] message = RawConnection.message(compressed.toByteArray());
+        byte[] message = GrpcChannel.framed(compressed.toByteArray());
         message[0] = 1;
         try (RawConnection client = connect();
                 RawConnection other = connect()) {
             put(other, 1, "k", 1);
             assertOk(other, 1);
-            Http2Headers headers = new DefaultHttp2Headers()
-                    .method("POST")
-                    .scheme("http")
-                    .path(PUT)
-                    .authority("127.0.0.1")
-                    .add("content-type", "application/grpc")
-                    .add("grpc-encoding", "gzip");
-            client.send(Http2.HEADERS, Http2.END_HEADERS, 1, client.block(headers));
+            Http2Headers headers = RawConnection.callHeaders(PUT).add("grpc-encoding", "gzip");
+            client.send(HEADERS, END_HEADERS, 1, client.block(headers));
             byte[] next = client.block(headers);
             client.sendRepeatedly(
                     2 * messages,
                     i -> i % 2 == 0
-                            ? RawConnection.frame(Http2.HEADERS, Http2.END_HEADERS, i + 3, next)
-                            : RawConnection.frame(Http2.DATA, Http2.END_STREAM, i + 2, message));
+                            ? RawConnection.frame(HEADERS, END_HEADERS, i + 3, next)
+                            : RawConnection.frame(DATA, END_STREAM, i + 2, message));
             server.until("the messages have arrived", () -> service.puts.get() > 1);
             put(other, 3, "k", 1);
             assertOk(other, 3);
@@ -404,9 +413,9 @@ class GrpcConnectionTest {
                 RawConnection other = connect()) {
             put(other, 1, "k", 1);
             assertOk(other, 1);
-            client.send(Http2.HEADERS, Http2.END_HEADERS, 1, client.call(TestService.FAIL));
+            client.send(HEADERS, END_HEADERS, 1, client.call(TestService.FAIL));
             client.sendMessage(1, TestService.key("k"));
-            client.next(Http2.GOAWAY);
+            client.next(GO_AWAY);
             assertTrue(client.ends());
             put(other, 3, "k", 1);
             assertOk(other, 3);
@@ -418,14 +427,9 @@ class GrpcConnectionTest {
         try (RawConnection client = connect()) {
             put(client, 1, "k", 1);
             assertOk(client, 1);
-            Http2Headers get = new DefaultHttp2Headers()
-                    .method("GET")
-                    .scheme("http")
-                    .path("/health")
-                    .authority("127.0.0.1");
-            client.send(Http2.HEADERS, Http2.END_HEADERS | Http2.END_STREAM, 3, client.block(get));
-            assertEquals(
-                    "415", client.headers(client.next(Http2.HEADERS)).status().toString());
+            Http2Headers get = RawConnection.get().path("/health");
+            client.send(HEADERS, END_HEADERS | END_STREAM, 3, client.block(get));
+            assertEquals("415", client.headers(client.next(HEADERS)).status().toString());
             put(client, 5, "k", 1);
             assertOk(client, 5);
         }
@@ -436,12 +440,12 @@ class GrpcConnectionTest {
     }
 
     private static void put(RawConnection client, int stream, String key, int valueBytes) throws Exception {
-        client.send(Http2.HEADERS, Http2.END_HEADERS, stream, client.call(PUT));
+        client.send(HEADERS, END_HEADERS, stream, client.call(PUT));
         client.sendMessage(stream, TestService.put(key, valueBytes));
     }
 
     private static void get(RawConnection client, int stream, String key) throws Exception {
-        client.send(Http2.HEADERS, Http2.END_HEADERS, stream, client.call(GET));
+        client.send(HEADERS, END_HEADERS, stream, client.call(GET));
         client.sendMessage(stream, TestService.key(key));
     }
 
@@ -450,42 +454,42 @@ class GrpcConnectionTest {
     }
 
     /** Sends frames after a call, so that a {@link GrpcConnection} receives them. */
-    private void assertCloses(int code, Frames frames) throws Exception {
+    private void assertCloses(Http2Error code, Frames frames) throws Exception {
         try (RawConnection client = connect()) {
-            client.send(Http2.HEADERS, Http2.END_HEADERS, 1, client.call(WATCH));
+            client.send(HEADERS, END_HEADERS, 1, client.call(WATCH));
             frames.send(client);
-            Frame frame = client.next(Http2.GOAWAY);
-            assertEquals(code, ByteBuffer.wrap(frame.payload()).getInt(Integer.BYTES));
+            Frame frame = client.next(GO_AWAY);
+            assertEquals(code, frame.error());
             assertTrue(client.ends());
         }
         server.until("the stream is cancelled", () -> service.openStreams.get() == 0);
     }
 
-    private static void assertGoAway(RawConnection client, int lastStream, int code) throws IOException {
+    private static void assertGoAway(RawConnection client, int lastStream, Http2Error code) throws IOException {
         byte[] expected = ByteBuffer.allocate(2 * Integer.BYTES)
                 .putInt(lastStream)
-                .putInt(code)
+                .putInt((int) code.code())
                 .array();
-        assertArrayEquals(expected, client.next(Http2.GOAWAY).payload());
+        assertArrayEquals(expected, client.next(GO_AWAY).payload());
     }
 
     /** Reads a complete response whose status is OK; returns the size of its first DATA frame. */
     private static int assertOk(RawConnection client, int stream) throws Exception {
-        Frame headers = client.next(Http2.HEADERS);
+        Frame headers = client.next(HEADERS);
         assertEquals(stream, headers.stream());
         assertEquals("200", client.headers(headers).status().toString());
-        Frame message = client.next(Http2.DATA);
+        Frame message = client.next(DATA);
         assertEquals(stream, message.stream());
-        Frame trailers = client.next(Http2.HEADERS);
+        Frame trailers = client.next(HEADERS);
         assertTrue(trailers.ends());
         assertEquals("0", client.headers(trailers).get("grpc-status").toString());
         return message.payload().length;
     }
 
     private static Frame trailers(RawConnection client) throws IOException {
-        Frame frame = client.next(Http2.HEADERS);
+        Frame frame = client.next(HEADERS);
         while (!frame.ends()) {
-            frame = client.next(Http2.HEADERS);
+            frame = client.next(HEADERS);
         }
         return frame;
     }

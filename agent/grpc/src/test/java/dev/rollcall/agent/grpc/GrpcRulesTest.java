@@ -9,7 +9,7 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
 /** Checks the dependency rules of the gRPC server. */
-@AnalyzeClasses(packages = "dev.rollcall.agent", importOptions = ImportOption.DoNotIncludeTests.class)
+@AnalyzeClasses(packages = "dev.rollcall.agent.grpc", importOptions = ImportOption.DoNotIncludeTests.class)
 class GrpcRulesTest {
     @ArchTest
     static final ArchRule NO_PACKAGE_CYCLES =

@@ -1,29 +1,42 @@
 package dev.rollcall.agent.grpc;
 
+import static io.netty.handler.codec.http2.Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE;
+import static io.netty.handler.codec.http2.Http2Flags.END_STREAM;
+import static io.netty.handler.codec.http2.Http2FrameTypes.DATA;
+import static io.netty.handler.codec.http2.Http2FrameTypes.GO_AWAY;
+
+import dev.rollcall.agent.channel.FrameChannel;
+import dev.rollcall.agent.channel.GrpcChannel;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
+import io.netty.handler.codec.http2.Http2CodecUtil;
+import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Headers;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
+import java.io.EOFException;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** An HTTP/2 client that sends and receives single frames. */
-final class RawConnection implements AutoCloseable {
+/** Runs a {@link FrameChannel} on a blocking socket, which is read only while the test waits for a frame. */
+final class RawConnection extends FrameChannel.Listener implements AutoCloseable {
     private static final int TIMEOUT_MS = 30_000;
 
-    /** A received frame. */
+    /** @param headers decoded from a received HEADERS frame */
     record Frame(
             int type,
             int flags,
@@ -31,12 +44,12 @@ final class RawConnection implements AutoCloseable {
             byte[] payload,
             @Nullable Http2Headers headers) {
         boolean ends() {
-            return (flags & Http2.END_STREAM) != 0;
+            return (flags & END_STREAM) != 0;
         }
 
-        /** The last four bytes, which are the error code of RST_STREAM. */
-        int number() {
-            return Unpooled.wrappedBuffer(payload).getInt(payload.length - 4);
+        /** The error code of RST_STREAM or GOAWAY. */
+        Http2Error error() {
+            return Http2Error.valueOf(ByteBuffer.wrap(payload).getInt(type == GO_AWAY ? Integer.BYTES : 0));
         }
 
         @Override
@@ -46,22 +59,20 @@ final class RawConnection implements AutoCloseable {
     }
 
     private final Socket socket;
-    private final DataInputStream in;
-    private final OutputStream out;
-    private final HeaderBlocks blocks = new HeaderBlocks();
+    private final EmbeddedChannel channel = new EmbeddedChannel();
     private final DefaultHttp2HeadersDecoder decoder = new DefaultHttp2HeadersDecoder(true);
+    private final FrameChannel frames;
+    private final Queue<Frame> received = new ArrayDeque<>();
+    private @Nullable Http2Headers decoded;
+    private @Nullable Throwable failure;
 
     /** Connects and sends the preface, with settings of this initial window size. */
     RawConnection(int port, int windowBytes) throws IOException {
         socket = new Socket(InetAddress.getLoopbackAddress(), port);
         socket.setSoTimeout(TIMEOUT_MS);
         socket.setTcpNoDelay(true);
-        in = new DataInputStream(socket.getInputStream());
-        out = socket.getOutputStream();
-        out.write(Http2.PREFACE.getBytes(StandardCharsets.US_ASCII));
-        ByteBuf settings =
-                Unpooled.buffer().writeShort(Http2.SETTING_INITIAL_WINDOW_SIZE).writeInt(windowBytes);
-        send(Http2.SETTINGS, 0, 0, ByteBufUtil.getBytes(settings));
+        frames = new FrameChannel(channel, windowBytes, decoder, this);
+        flush();
     }
 
     /** Sends text on a new connection; returns what the server sends until it closes the connection. */
@@ -73,89 +84,100 @@ final class RawConnection implements AutoCloseable {
         }
     }
 
-    static byte[] frame(int type, int flags, int stream, byte... payload) {
-        ByteBuf frame = Unpooled.buffer(Http2.FRAME_HEADER_BYTES + payload.length)
-                .writeMedium(payload.length)
-                .writeByte(type)
-                .writeByte(flags)
-                .writeInt(stream)
-                .writeBytes(payload);
-        return ByteBufUtil.getBytes(frame);
+    static Frame frame(int type, int flags, int stream, byte... payload) {
+        return new Frame(type, flags, stream, payload, null);
     }
 
     void send(int type, int flags, int stream, byte... payload) throws IOException {
-        out.write(frame(type, flags, stream, payload));
+        frames.write(payload.length, type, flags, stream).writeBytes(payload);
+        flush();
     }
 
     /** Sends frames as fast as possible. The server may close the connection before it has read them all. */
-    void sendRepeatedly(int frames, IntFunction<byte[]> frame) throws IOException {
-        ByteArrayOutputStream all = new ByteArrayOutputStream();
-        for (int i = 0; i < frames; i++) {
-            all.writeBytes(frame.apply(i));
+    void sendRepeatedly(int count, IntFunction<Frame> source) throws IOException {
+        for (int i = 0; i < count; i++) {
+            Frame frame = source.apply(i);
+            frames.write(frame.payload().length, frame.type(), frame.flags(), frame.stream())
+                    .writeBytes(frame.payload());
         }
         try {
-            out.write(all.toByteArray());
+            flush();
         } catch (SocketException e) {
             // What the server has sent before can still be read.
         }
     }
 
+    private void flush() throws IOException {
+        socket.getOutputStream().write(written(channel));
+    }
+
+    /** Removes the bytes that a {@link FrameChannel} has written to this channel. */
+    static byte[] written(EmbeddedChannel channel) {
+        channel.runPendingTasks();
+        ByteBuf all = channel.readOutbound();
+        byte[] bytes = ByteBufUtil.getBytes(all);
+        all.release();
+        return bytes;
+    }
+
     /** Limits the dynamic table for response headers. The next headers have to confirm it. */
     void setHeaderTableSize(int bytes) throws IOException, Http2Exception {
-        ByteBuf settings =
-                Unpooled.buffer().writeShort(Http2.SETTING_HEADER_TABLE_SIZE).writeInt(bytes);
-        send(Http2.SETTINGS, 0, 0, ByteBufUtil.getBytes(settings));
+        frames.writeSetting(Http2CodecUtil.SETTINGS_HEADER_TABLE_SIZE, bytes);
+        flush();
         decoder.configuration().maxHeaderTableSize(bytes);
     }
 
     /** Sends the only message of a call, and ends the stream. */
     void sendMessage(int stream, byte[] body) throws IOException {
-        byte[] message = message(body);
-        for (int at = 0; at < message.length; at += Http2.MAX_FRAME_BYTES) {
-            int to = Math.min(message.length, at + Http2.MAX_FRAME_BYTES);
-            send(Http2.DATA, to == message.length ? Http2.END_STREAM : 0, stream, Arrays.copyOfRange(message, at, to));
+        byte[] message = GrpcChannel.framed(body);
+        for (int at = 0; at < message.length; at += DEFAULT_MAX_FRAME_SIZE) {
+            int to = Math.min(message.length, at + DEFAULT_MAX_FRAME_SIZE);
+            send(DATA, to == message.length ? END_STREAM : 0, stream, Arrays.copyOfRange(message, at, to));
         }
     }
 
     void sendNumber(int type, int stream, int number) throws IOException {
-        send(type, 0, stream, ByteBufUtil.getBytes(Unpooled.buffer().writeInt(number)));
+        send(type, 0, stream, ByteBuffer.allocate(Integer.BYTES).putInt(number).array());
     }
 
-    byte[] call(String path) throws Http2Exception {
-        return blocks.call(path);
+    /** The headers of a gRPC call. The authority is a URL, as etcd's clients before 3.5 send it. */
+    static Http2Headers callHeaders(String path) {
+        return GrpcChannel.headers("http://127.0.0.1:2379", path);
     }
 
-    byte[] block(Http2Headers headers) throws Http2Exception {
-        return blocks.of(headers);
+    /** The headers of a plain HTTP request. */
+    static Http2Headers get() {
+        return new DefaultHttp2Headers().method("GET").scheme("http").path("/").authority("127.0.0.1");
+    }
+
+    byte[] call(String path) {
+        return block(callHeaders(path));
+    }
+
+    byte[] block(Http2Headers headers) {
+        return ByteBufUtil.getBytes(frames.encode(headers));
     }
 
     /** The next frame; fails at the end of the connection. */
     Frame next() throws IOException {
-        byte[] head = new byte[Http2.FRAME_HEADER_BYTES];
-        in.readFully(head);
-        ByteBuf fields = Unpooled.wrappedBuffer(head);
-        byte[] payload = new byte[fields.readUnsignedMedium()];
-        in.readFully(payload);
-        int type = fields.readByte();
-        int flags = fields.readByte();
-        return new Frame(type, flags, fields.readInt(), payload, type == Http2.HEADERS ? decode(flags, payload) : null);
-    }
-
-    /** Decodes every header block, because later ones refer to it. */
-    private Http2Headers decode(int flags, byte[] payload) throws IOException {
-        int priorityBytes = (flags & Http2.WITH_PRIORITY) == 0 ? 0 : Http2.PRIORITY_BYTES;
-        try {
-            return decoder.decodeHeaders(1, Unpooled.wrappedBuffer(payload).skipBytes(priorityBytes));
-        } catch (Http2Exception e) {
-            throw new IOException(e);
+        while (received.isEmpty()) {
+            if (!channel.isOpen()) {
+                throw new IOException("invalid frame", failure);
+            }
+            ByteBuf bytes = Unpooled.buffer(DEFAULT_MAX_FRAME_SIZE);
+            if (bytes.writeBytes(socket.getInputStream(), bytes.capacity()) < 0) {
+                throw new EOFException();
+            }
+            channel.writeInbound(bytes);
         }
+        return received.remove();
     }
 
     /** The next frame of this type; skips others, and fails at a GOAWAY with an error. */
     Frame next(int type) throws IOException {
         Frame frame = next();
         while (frame.type() != type) {
-            if (frame.type() == Http2.GOAWAY && frame.payload()[7] != 0) {
+            if (frame.type() == GO_AWAY && frame.error() != Http2Error.NO_ERROR) {
                 throw new IOException("GOAWAY: "
                         + new String(frame.payload(), 4, frame.payload().length - 4, StandardCharsets.US_ASCII));
             }
@@ -166,13 +188,13 @@ final class RawConnection implements AutoCloseable {
 
     /** Whether everything that has arrived was read. */
     boolean silent() throws IOException {
-        return in.available() == 0;
+        return received.isEmpty() && socket.getInputStream().available() == 0;
     }
 
     /** Waits for more; returns whether the connection has ended instead. */
     boolean ends() throws IOException {
         try {
-            return in.read() < 0;
+            return received.isEmpty() && socket.getInputStream().read() < 0;
         } catch (SocketException e) {
             return true; // it was closed before the server had read everything
         }
@@ -182,13 +204,25 @@ final class RawConnection implements AutoCloseable {
         return Objects.requireNonNull(frame.headers(), frame::toString);
     }
 
-    static byte[] message(byte[] body) {
-        return ByteBufUtil.getBytes(
-                Unpooled.buffer().writeByte(0).writeInt(body.length).writeBytes(body));
+    @Override
+    public void onHeadersRead(ChannelHandlerContext context, int id, Http2Headers headers, int padding, boolean last) {
+        decoded = headers;
+    }
+
+    @Override
+    public void onFrame(int type, int flags, int stream, ByteBuf payload) {
+        received.add(new Frame(type, flags, stream, ByteBufUtil.getBytes(payload), decoded));
+        decoded = null;
+    }
+
+    @Override
+    public void onClose(@Nullable Throwable cause) {
+        failure = cause;
     }
 
     @Override
     public void close() throws IOException {
         socket.close();
+        channel.finishAndReleaseAll();
     }
 }
