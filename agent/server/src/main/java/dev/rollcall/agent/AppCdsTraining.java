@@ -1,18 +1,19 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.channel.CallListener;
+import dev.rollcall.agent.channel.GrpcChannel;
+import dev.rollcall.agent.channel.GrpcClient;
+import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.tls.CertificateAuthority;
 import dev.rollcall.agent.tls.FullHandshakes;
 import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.agent.tls.TlsSettings;
+import io.netty.buffer.ByteBuf;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.ConnectOptions;
 import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.NetSocket;
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -28,9 +29,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Starts and stops an agent so that the JVM can record an AppCDS archive of the classes that a start needs. Each process
@@ -41,14 +44,6 @@ public final class AppCdsTraining {
     private static final long READY_TIMEOUT_NANOS = Duration.ofSeconds(60).toNanos();
     private static final long POLL_INTERVAL_MS = 20;
     private static final int READ_TIMEOUT_MS = 5_000;
-
-    // HTTP/2 frame types and flags, and the gRPC message prefix.
-    private static final int DATA = 0;
-    private static final int HEADERS = 1;
-    private static final int SETTINGS = 4;
-    private static final int END_STREAM = 1;
-    private static final int END_HEADERS = 4;
-    private static final int MESSAGE_PREFIX_BYTES = 5;
 
     /** First argument of the child process that runs the store for a client agent. */
     private static final String STORE = "store";
@@ -176,28 +171,48 @@ public final class AppCdsTraining {
         return canWatch(port);
     }
 
-    /**
-     * Whether a gRPC client can watch a key and put it, which loads the classes for the first client. Written without a
-     * client library to keep its classes out of the archive.
-     */
-    private static boolean canWatch(int port) {
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-            socket.setSoTimeout(READ_TIMEOUT_MS);
-            DataOutputStream out = new DataOutputStream(new BufferedOutputStream(socket.getOutputStream()));
-            out.writeBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
-            frame(out, SETTINGS, 0, 0, new byte[0]);
-            // WatchRequest{create_request{key: "k"}}, PutRequest{key: "k", value: "v"}
-            call(out, 1, "/etcdserverpb.Watch/Watch", 0, new byte[] {0x0a, 3, 0x0a, 1, 'k'});
-            out.flush();
-            DataInputStream in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
-            awaitMessage(in, 1);
-            call(out, 3, "/etcdserverpb.KV/Put", END_STREAM, new byte[] {0x0a, 1, 'k', 0x12, 1, 'v'});
-            out.flush();
-            awaitMessage(in, 1);
-            return true;
-        } catch (IOException e) {
+    /** Whether a gRPC client can watch a key and put it, which loads the classes for the first client. */
+    private static boolean canWatch(int port) throws InterruptedException {
+        try (GrpcClient client = new GrpcClient(1)) {
+            GrpcChannel channel =
+                    client.connect(new Endpoint("127.0.0.1", port)).get(READ_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+            WatchAndPut calls = new WatchAndPut(channel);
+            channel.eventLoop().execute(calls);
+            return calls.responses.await(2L * READ_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+        } catch (ExecutionException | TimeoutException e) {
             return false;
         }
+    }
+
+    /** Creates a watch, and then puts its key. The requests are encoded by hand to keep their builders out of the archive. */
+    private static final class WatchAndPut implements Runnable, CallListener {
+        /** The creation of the watch, the response to the put, and the event. */
+        private static final int RESPONSES = 3;
+
+        private final CountDownLatch responses = new CountDownLatch(RESPONSES);
+        private final GrpcChannel channel;
+
+        WatchAndPut(GrpcChannel channel) {
+            this.channel = channel;
+        }
+
+        @Override
+        public void run() {
+            // WatchRequest{create_request{key: "k"}}
+            channel.open(EtcdMethod.WATCH.path(), this).send(new byte[] {0x0a, 3, 0x0a, 1, 'k'});
+        }
+
+        @Override
+        public void onMessage(ByteBuf message) {
+            if (responses.getCount() == RESPONSES) {
+                // PutRequest{key: "k", value: "v"}
+                channel.unary(EtcdMethod.PUT.path(), new byte[] {0x0a, 1, 'k', 0x12, 1, 'v'}, this);
+            }
+            responses.countDown();
+        }
+
+        @Override
+        public void onClose(@Nullable String error) {}
     }
 
     /** Whether a TLS handshake with a port succeeds. Members connect to each other in the same way. */
@@ -222,50 +237,6 @@ public final class AppCdsTraining {
             return true;
         } catch (ExecutionException | TimeoutException e) {
             return false;
-        }
-    }
-
-    private static void call(DataOutputStream out, int stream, String path, int flags, byte[] message)
-            throws IOException {
-        ByteArrayOutputStream headers = new ByteArrayOutputStream();
-        header(headers, ":method", "POST");
-        header(headers, ":scheme", "http");
-        header(headers, ":path", path);
-        header(headers, "content-type", "application/grpc");
-        frame(out, HEADERS, END_HEADERS, stream, headers.toByteArray());
-        byte[] framed = new byte[MESSAGE_PREFIX_BYTES + message.length];
-        framed[MESSAGE_PREFIX_BYTES - 1] = (byte) message.length;
-        System.arraycopy(message, 0, framed, MESSAGE_PREFIX_BYTES, message.length);
-        frame(out, DATA, flags, stream, framed);
-    }
-
-    /** Writes a literal header field without indexing (HPACK). */
-    private static void header(ByteArrayOutputStream block, String name, String value) {
-        block.write(0);
-        for (String text : List.of(name, value)) {
-            block.write(text.length());
-            block.writeBytes(text.getBytes(StandardCharsets.US_ASCII));
-        }
-    }
-
-    private static void frame(DataOutputStream out, int type, int flags, int stream, byte[] payload)
-            throws IOException {
-        out.writeByte(0);
-        out.writeShort(payload.length);
-        out.writeByte(type);
-        out.writeByte(flags);
-        out.writeInt(stream);
-        out.write(payload);
-    }
-
-    private static void awaitMessage(DataInputStream in, int stream) throws IOException {
-        boolean found = false;
-        while (!found) {
-            int length = in.readUnsignedByte() << 16 | in.readUnsignedShort();
-            found = in.readUnsignedByte() == DATA;
-            in.readByte();
-            found &= in.readInt() == stream;
-            in.readNBytes(length);
         }
     }
 
