@@ -113,7 +113,7 @@ class MemoryLimitIT {
 
     private static void load(int port, Process agent, int limitMiB, Path log) throws Exception {
         try (Flood flood = new Flood(port, 8);
-                MisbehavingClients nonReading = new MisbehavingClients(port, 200, 1, 1 << 20)) {
+                MisbehavingClients nonReading = new MisbehavingClients(port, 1, 1 << 20)) {
             for (int i = 0; i < 100; i++) {
                 nonReading.send(
                         EtcdMethod.WATCH,

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.EndpointClient;
@@ -20,9 +21,9 @@ import dev.rollcall.storage.api.WatchCreateRequest;
 import dev.rollcall.storage.api.WatchRequest;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import io.vertx.core.buffer.Buffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -78,7 +79,7 @@ class OverloadIT {
     void survivesClientsThatNeverRead() throws Exception {
         fill();
         try (BackgroundClient wellBehaved = new BackgroundClient(agent.clientPort())) {
-            try (MisbehavingClients nonReading = new MisbehavingClients(agent.clientPort(), 1_000, 1, 1 << 10)) {
+            try (MisbehavingClients nonReading = new MisbehavingClients(agent.clientPort(), 1, 1 << 10)) {
                 List<Future<?>> sent = new ArrayList<>();
                 for (int i = 0; i < 500; i++) {
                     sent.add(nonReading.send(EtcdMethod.RANGE, all()));
@@ -100,7 +101,7 @@ class OverloadIT {
     void servesTenThousandIdleStreams() throws Exception {
         long lease = grant(3_600);
         try (BackgroundClient wellBehaved = new BackgroundClient(agent.clientPort())) {
-            try (MisbehavingClients idle = new MisbehavingClients(agent.clientPort(), 100, 100, 1 << 16)) {
+            try (MisbehavingClients idle = new MisbehavingClients(agent.clientPort(), 100, 1 << 16)) {
                 List<Future<?>> opened = new ArrayList<>();
                 for (int i = 0; i < 5_000; i++) {
                     opened.add(idle.send(EtcdMethod.WATCH, watch("idle/" + i)));
@@ -201,8 +202,8 @@ class OverloadIT {
         fillIndex(0.9);
         try (BackgroundClient wellBehaved =
                         new BackgroundClient(agent.clientPort()).ignoring("too many requests", "request timed out");
-                MisbehavingClients idle = new MisbehavingClients(agent.clientPort(), 100, 50, 1 << 16);
-                MisbehavingClients nonReading = new MisbehavingClients(agent.clientPort(), 500, 1, 1 << 10);
+                MisbehavingClients idle = new MisbehavingClients(agent.clientPort(), 50, 1 << 16);
+                MisbehavingClients nonReading = new MisbehavingClients(agent.clientPort(), 1, 1 << 10);
                 Flood readers = new Flood(agent.clientPort(), 8);
                 Flood writers = new Flood(agent.clientPort(), 8)) {
             List<Future<?>> sent = new ArrayList<>();
@@ -290,16 +291,16 @@ class OverloadIT {
     /** Sends requests without their last byte. */
     @Test
     void limitsIncompleteRequests() throws Exception {
-        Buffer half = MisbehavingClients.framed(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("half"))
-                        .setValue(ByteString.copyFrom(new byte[1_500_000]))
-                        .build())
-                .slice(0, 1_400_000);
+        PutRequest put = PutRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("half"))
+                .setValue(ByteString.copyFrom(new byte[1_500_000]))
+                .build();
+        byte[] half = Arrays.copyOf(GrpcChannel.framed(put.toByteArray()), 1_400_000);
         try (BackgroundClient wellBehaved = new BackgroundClient(agent.clientPort())) {
-            try (MisbehavingClients misbehaving = new MisbehavingClients(agent.clientPort(), 500, 1, 1 << 16)) {
+            try (MisbehavingClients misbehaving = new MisbehavingClients(agent.clientPort(), 1, 1 << 16)) {
                 List<Future<?>> started = new ArrayList<>();
                 for (int i = 0; i < 500; i++) {
-                    started.add(misbehaving.begin(EtcdMethod.PUT).compose(request -> request.write(half)));
+                    started.add(misbehaving.write(EtcdMethod.PUT, Map.of(), half, false));
                 }
                 Await.value(Future.join(started).otherwiseEmpty());
                 wellBehaved.awaitRounds(100);
@@ -315,7 +316,7 @@ class OverloadIT {
     void refusesTooLargeRequestsAndHeaders() throws Exception {
         try (BackgroundClient wellBehaved = new BackgroundClient(agent.clientPort());
                 Flood flood = new Flood(agent.clientPort(), 1);
-                MisbehavingClients misbehaving = new MisbehavingClients(agent.clientPort(), 200, 50, 1 << 16)) {
+                MisbehavingClients misbehaving = new MisbehavingClients(agent.clientPort(), 50, 1 << 16)) {
             PutRequest large = PutRequest.newBuilder()
                     .setKey(ByteString.copyFromUtf8("large"))
                     .setValue(ByteString.copyFrom(new byte[1_600_000]))
@@ -334,7 +335,7 @@ class OverloadIT {
             for (int i = 0; i < 20; i++) {
                 List<Future<?>> started = new ArrayList<>();
                 for (int j = 0; j < 100; j++) {
-                    started.add(misbehaving.begin("/etcdserverpb.KV/Put", header));
+                    started.add(misbehaving.write(EtcdMethod.PUT, header, new byte[0], false));
                 }
                 Await.value(Future.join(started).otherwiseEmpty());
             }

@@ -6,10 +6,21 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.channel.FrameChannel;
+import dev.rollcall.agent.channel.GrpcChannel;
+import dev.rollcall.agent.channel.GrpcClient;
+import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.grpc.ConnectionLimits;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.PutRequest;
-import io.vertx.core.Future;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
+import io.netty.handler.codec.http2.Http2CodecUtil;
+import io.netty.handler.codec.http2.Http2Flags;
+import io.netty.handler.codec.http2.Http2FrameTypes;
+import io.netty.handler.codec.http2.Http2Headers;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
@@ -29,13 +40,41 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Frames and headers as they are on the server, by a client that knows HTTP/2 but not gRPC. */
+/** Tests the headers, messages and trailers of the etcd services as the server sends them. */
 class GrpcProtocolTest {
     private static final String PUT = "/etcdserverpb.KV/Put";
     private static final String CHECK = "/grpc.health.v1.Health/Check";
     private static final int MAX_BYTES = 1_572_864 + 512 * 1024;
 
-    private record Response(int httpStatus, MultiMap headers, Buffer body, MultiMap trailers) {
+    /** Collects the response on a connection with one call. */
+    private static final class Response extends FrameChannel.Listener {
+        final MultiMap headers = MultiMap.caseInsensitiveMultiMap();
+        final Buffer body = Buffer.buffer();
+        final MultiMap trailers = MultiMap.caseInsensitiveMultiMap();
+        final Promise<Buffer> firstData = Promise.promise();
+        final Promise<Response> ended = Promise.promise();
+        int httpStatus;
+
+        @Override
+        public void onHeadersRead(ChannelHandlerContext context, int id, Http2Headers read, int padding, boolean last) {
+            MultiMap to = httpStatus == 0 ? headers : trailers;
+            httpStatus = read.getInt(":status", httpStatus);
+            read.remove(":status");
+            read.forEach(header -> to.add(header.getKey(), header.getValue()));
+            if (last) {
+                ended.complete(this);
+            }
+        }
+
+        @Override
+        public int onDataRead(ChannelHandlerContext context, int id, ByteBuf data, int padding, boolean last) {
+            firstData.tryComplete(body.appendBytes(ByteBufUtil.getBytes(data)).copy());
+            if (last) {
+                ended.complete(this);
+            }
+            return 0;
+        }
+
         String status() {
             String status = headers.get("grpc-status");
             return status == null ? String.valueOf(trailers.get("grpc-status")) : status;
@@ -49,49 +88,46 @@ class GrpcProtocolTest {
 
     private final ServerFixture server = new ServerFixture();
     private final MemoryBackend backend = new MemoryBackend();
+    private final GrpcClient client = new GrpcClient(1);
     private int port;
-    private HttpClient http;
 
     @BeforeEach
     void serve() {
         port = ServerFixture.endpoint(server.serve(backend)).port();
-        http = server.vertx()
-                .createHttpClient(new HttpClientOptions()
-                        .setProtocolVersion(HttpVersion.HTTP_2)
-                        .setHttp2ClearTextUpgrade(false));
     }
 
     @AfterEach
     void close() {
+        client.close();
         server.close();
     }
 
     @Test
     void successfulResponseHasMessageAndStatus() {
         Response response = post(PUT, Map.of(), frame(0, put("k", "v")));
-        assertEquals(200, response.httpStatus());
-        assertEquals("application/grpc", response.headers().get("content-type"));
-        assertNull(response.headers().get("content-length"));
-        assertEquals(0, response.body().getByte(0));
-        assertEquals(response.body().length() - 5, response.body().getInt(1));
-        assertEquals("0", response.trailers().get("grpc-status"));
-        assertNull(response.trailers().get("grpc-message"));
+        assertEquals(200, response.httpStatus);
+        assertEquals("application/grpc", response.headers.get("content-type"));
+        assertNull(response.headers.get("content-length"));
+        assertEquals(0, response.body.getByte(0));
+        assertEquals(response.body.length() - 5, response.body.getInt(1));
+        assertEquals("0", response.trailers.get("grpc-status"));
+        assertNull(response.trailers.get("grpc-message"));
     }
 
     @Test
     void portWithoutGrpcRejectsCalls() {
         port = ServerFixture.endpoint(server.serve(null, 0, ConnectionLimits.DEFAULT, 1))
                 .port();
-        assertEquals(421, post(PUT, Map.of(), frame(0, put("k", "v"))).httpStatus());
+        assertEquals(421, post(PUT, Map.of(), frame(0, put("k", "v"))).httpStatus);
         assertEquals(0, backend.contexts.size());
     }
 
     @Test
     void errorIsSentAsTrailersOnly() {
         Response response = post(PUT.replace("Put", "Range"), Map.of(), frame(0, Buffer.buffer()));
-        assertEquals("3", response.headers().get("grpc-status"));
-        assertEquals("etcdserver: key is not provided", response.headers().get("grpc-message"));
-        assertEquals(0, response.body().length());
+        assertEquals("3", response.headers.get("grpc-status"));
+        assertEquals("etcdserver: key is not provided", response.headers.get("grpc-message"));
+        assertEquals(0, response.body.length());
     }
 
     @Test
@@ -117,7 +153,7 @@ class GrpcProtocolTest {
     @Test
     void healthCheckOfWholeServer() {
         Response whole = post(CHECK, Map.of(), frame(0, Buffer.buffer()));
-        assertEquals(frame(0, Buffer.buffer(new byte[] {8, 1})), whole.body());
+        assertEquals(frame(0, Buffer.buffer(new byte[] {8, 1})), whole.body);
         assertEquals("0", whole.status());
         Response part = post(CHECK, Map.of(), frame(0, Buffer.buffer(new byte[] {10, 1, 'x'})));
         assertEquals("5", part.status());
@@ -126,15 +162,8 @@ class GrpcProtocolTest {
 
     @Test
     void healthWatchReportsServing() {
-        Promise<Buffer> first = Promise.promise();
-        HttpClientRequest request = server.call(() -> open("/grpc.health.v1.Health/Watch", Map.of()));
-        server.run(() -> {
-            request.response().onSuccess(response -> response.handler(first::tryComplete));
-            request.write(frame(0, Buffer.buffer()));
-            return true;
-        });
-        assertEquals(frame(0, Buffer.buffer(new byte[] {8, 1})), ServerFixture.await(first.future()));
-        ServerFixture.await(request.reset(8));
+        Response response = send("/grpc.health.v1.Health/Watch", Map.of(), frame(0, Buffer.buffer()), 0);
+        assertEquals(frame(0, Buffer.buffer(new byte[] {8, 1})), ServerFixture.await(response.firstData.future()));
     }
 
     @ParameterizedTest
@@ -219,8 +248,12 @@ class GrpcProtocolTest {
     @Test
     void otherRequestsAreServedAsPlainHttp() {
         HttpClient one = server.vertx().createHttpClient();
-        for (HttpClient client : new HttpClient[] {one, http}) {
-            Buffer body = server.call(() -> client.request(HttpMethod.GET, port, "127.0.0.1", "/health")
+        HttpClient two = server.vertx()
+                .createHttpClient(new HttpClientOptions()
+                        .setProtocolVersion(HttpVersion.HTTP_2)
+                        .setHttp2ClearTextUpgrade(false));
+        for (HttpClient http : new HttpClient[] {one, two}) {
+            Buffer body = server.call(() -> http.request(HttpMethod.GET, port, "127.0.0.1", "/health")
                     .compose(HttpClientRequest::send)
                     .compose(response -> response.body()));
             assertEquals("plain http\n", body.toString(StandardCharsets.UTF_8));
@@ -233,22 +266,23 @@ class GrpcProtocolTest {
     }
 
     private Response post(String path, Map<String, String> headers, Buffer body) {
-        return server.call(() -> open(path, headers).compose(request -> {
-            Future<Response> response = request.response()
-                    .compose(head -> head.body()
-                            .map(bytes -> new Response(head.statusCode(), head.headers(), bytes, head.trailers())));
-            request.end(body);
-            return response;
-        }));
+        return ServerFixture.await(
+                send(path, headers, body, Http2Flags.END_STREAM).ended.future());
     }
 
-    private Future<HttpClientRequest> open(String path, Map<String, String> headers) {
-        return http.request(HttpMethod.POST, port, "127.0.0.1", path).map(request -> {
-            request.putHeader("content-type", "application/grpc").putHeader("te", "trailers");
-            headers.forEach(request::putHeader);
-            request.setChunked(true);
-            return request;
-        });
+    /** Sends the body in one DATA frame with these flags. */
+    private Response send(String path, Map<String, String> moreHeaders, Buffer body, int flags) {
+        Http2Headers headers = GrpcChannel.headers("127.0.0.1", path);
+        moreHeaders.forEach(headers::add);
+        return client.<Response>connect(new Endpoint("127.0.0.1", port), (channel, sent) -> {
+                    Response response = new Response();
+                    var frames = new FrameChannel(
+                            channel, Http2CodecUtil.DEFAULT_WINDOW_SIZE, new DefaultHttp2HeadersDecoder(), response);
+                    frames.writeHeaders(1, headers);
+                    frames.write(body.length(), Http2FrameTypes.DATA, flags, 1).writeBytes(body.getBytes());
+                    sent.complete(response);
+                })
+                .join();
     }
 
     private static Buffer frame(int compressed, Buffer message) {
