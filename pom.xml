@@ -61,7 +61,7 @@
     <test.percent>80</test.percent>
     <test.mutants>2</test.mutants>
     <sim.runs>4</sim.runs>
-    <!-- Warnings are errors; -Dwarnings.fail=-Xmaxwarns shows all of them at once while working. -->
+    <!-- Warnings are errors; -Dwarnings.fail=-g turns that off while working. -->
     <warnings.fail>-Werror</warnings.fail>
     <!-- Error Prone takes two thirds of a compilation. It checks the tests in .ci/run and with -Pfull. -->
     <errorprone.excluded>.*/(generated-sources|src/test)/.*</errorprone.excluded>
