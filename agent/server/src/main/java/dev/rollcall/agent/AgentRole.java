@@ -10,12 +10,17 @@ import org.jspecify.annotations.Nullable;
 
 /** The parts of an agent that depend on its role: a voter has a store, a client forwards to members. */
 interface AgentRole {
-    /** Executes etcd calls. */
+    /** Executes the etcd calls of clients. */
     Backend backend();
+
+    /** Executes the calls of this agent. They share no connection with those of clients. */
+    default Backend ownBackend() {
+        return backend();
+    }
 
     /** Executes the calls of this agent as this user, which logs in if the store requires it. */
     default Backend backendAs(AgentConfig.@Nullable Credentials user) {
-        return as(user, backend());
+        return as(user, ownBackend());
     }
 
     /** Adds the credentials of a user to a backend; null for none. */

@@ -66,7 +66,8 @@ final class AutoRole implements AgentRole {
     private final AgentConfig config;
     private final Metrics metrics;
     private final ClientRole client;
-    private final Backend backend = new CurrentBackend();
+    private final Backend backend;
+    private final Backend ownBackend;
     private final EtcdClient store;
     private final Thread thread = new Thread(this::run, "auto-role");
     private final CountDownLatch stopped = new CountDownLatch(1);
@@ -89,6 +90,8 @@ final class AutoRole implements AgentRole {
         this.config = config;
         this.metrics = metrics;
         this.client = new ClientRole(vertx, config, others(config), ownIds::contains);
+        this.backend = new CurrentBackend(client.backend());
+        this.ownBackend = new CurrentBackend(client.ownBackend());
         this.store = new EtcdClient(vertx, backendAs(config.auth().agent()));
         thread.setDaemon(true);
     }
@@ -111,6 +114,12 @@ final class AutoRole implements AgentRole {
 
     /** Passes calls to the member of this process if it votes, else to another member. */
     private final class CurrentBackend implements Backend {
+        private final Backend remote;
+
+        CurrentBackend(Backend remote) {
+            this.remote = remote;
+        }
+
         @Override
         public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
             VoterRole own = member;
@@ -118,7 +127,7 @@ final class AutoRole implements AgentRole {
                 return own.backend().unary(method, request, context);
             }
             if (!context.forwarded()) {
-                return client.backend().unary(method, request, context).recover(this::withoutMember);
+                return remote.unary(method, request, context).recover(this::withoutMember);
             }
             // Two agents without a store must not forward to each other. The other agent finds the members in this
             // list.
@@ -153,7 +162,7 @@ final class AutoRole implements AgentRole {
                 sink.end(new EtcdException(UNAVAILABLE, "rollcall: this agent has no store, use another endpoint"));
                 return StreamCall.CLOSED;
             }
-            return client.backend().open(method, context, sink);
+            return remote.open(method, context, sink);
         }
     }
 
@@ -339,6 +348,11 @@ final class AutoRole implements AgentRole {
     @Override
     public Backend backend() {
         return backend;
+    }
+
+    @Override
+    public Backend ownBackend() {
+        return ownBackend;
     }
 
     @Override

@@ -20,6 +20,7 @@ final class ClientRole implements AgentRole {
     private final AgentConfig config;
     private final Upstream upstream;
     private final Backend backend;
+    private final Backend ownBackend;
     private final LongPredicate isSelf;
 
     ClientRole(Vertx vertx, AgentConfig config) {
@@ -37,12 +38,19 @@ final class ClientRole implements AgentRole {
         ClientOptions options =
                 ClientOptions.DEFAULT.withTls(config.tls().members()).forForwarding();
         this.upstream = new Upstream(vertx, known, options, new Random());
-        this.backend = new ConcurrencyBackend(vertx, upstream);
+        // A member closes a connection whose responses are not read in time, which clients can cause.
+        this.backend = new ConcurrencyBackend(vertx, upstream.fork());
+        this.ownBackend = new ConcurrencyBackend(vertx, upstream);
     }
 
     @Override
     public Backend backend() {
         return backend;
+    }
+
+    @Override
+    public Backend ownBackend() {
+        return ownBackend;
     }
 
     @Override

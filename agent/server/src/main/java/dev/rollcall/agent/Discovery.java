@@ -83,6 +83,7 @@ final class Discovery {
         this.consulKeys = new KvRoutes(
                 vertx,
                 role.backend(),
+                AgentRole.as(config.auth().reader(), role.backend()),
                 ofQueries,
                 config.agentId(),
                 config.discovery().datacenter(),

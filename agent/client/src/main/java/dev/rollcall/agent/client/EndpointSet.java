@@ -134,6 +134,15 @@ final class EndpointSet {
         return nodes.get(current).client;
     }
 
+    /** Makes an endpoint the preferred one, if it is in this set. */
+    synchronized void prefer(Endpoint endpoint) {
+        for (int i = 0; i < nodes.size(); i++) {
+            if (nodes.get(i).client.endpoint().equals(endpoint)) {
+                current = i;
+            }
+        }
+    }
+
     /** Records a response. The endpoint becomes the preferred one if the current one is unavailable. */
     synchronized void markAvailable(EndpointClient client) {
         int index = indexOf(client);

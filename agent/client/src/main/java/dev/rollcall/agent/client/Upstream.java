@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -47,9 +48,12 @@ public final class Upstream implements Backend {
     private static final int MAX_ENDPOINTS = 32;
 
     private static final int DEADLINE_EXCEEDED = 4;
+    private static final long NO_TIMER = -1;
 
     private final Vertx vertx;
     private final ClientOptions options;
+    private final Random random;
+    private final long heapBytes;
     private final long maxPendingBytes;
     private final AtomicLong pendingBytes = new AtomicLong();
     private final ReceiveMemory memory;
@@ -59,7 +63,11 @@ public final class Upstream implements Backend {
     private final Set<EndpointClient> probing = ConcurrentHashMap.newKeySet();
     private final Set<Attempts> reads = ConcurrentHashMap.newKeySet();
     private final Set<OwnWatch> ownWatches = ConcurrentHashMap.newKeySet();
+    private final List<Upstream> forks = new CopyOnWriteArrayList<>();
     private final long ticker;
+    /** The client that this one was forked from; null from the first call on. */
+    private volatile @Nullable Upstream origin;
+
     private volatile boolean closed;
 
     /** A watch of this process. Its owner reopens it at the next revision when it ends. */
@@ -80,7 +88,20 @@ public final class Upstream implements Backend {
      *     a larger one is sent if it is the only one
      */
     Upstream(Vertx vertx, List<Endpoint> endpoints, ClientOptions options, Random random, long heapBytes) {
+        this(vertx, endpoints, options, random, heapBytes, null);
+    }
+
+    private Upstream(
+            Vertx vertx,
+            Collection<Endpoint> endpoints,
+            ClientOptions options,
+            Random random,
+            long heapBytes,
+            @Nullable Upstream origin) {
         this.vertx = vertx;
+        this.random = random;
+        this.heapBytes = heapBytes;
+        this.origin = origin;
         this.options = options;
         this.maxPendingBytes = heapBytes / 8;
         this.memory = new ReceiveMemory(heapBytes);
@@ -92,7 +113,27 @@ public final class Upstream implements Backend {
             clients.put(endpoint, new EndpointClient(vertx, endpoint, options, memory));
         }
         this.set = new EndpointSet(order.stream().map(this::client).toList(), random, System::nanoTime);
-        this.ticker = vertx.setPeriodic(PROBE_INTERVAL_MS, id -> probeEndpoints());
+        this.ticker = origin == null ? vertx.setPeriodic(PROBE_INTERVAL_MS, id -> probeEndpoints()) : NO_TIMER;
+    }
+
+    /**
+     * Returns a client of the same cluster with its own connections, limits and failover, so that the calls of one cannot delay or
+     * fail those of the other. It connects on its first call, to the endpoint that this client uses then. {@link #setMembers}, {@link
+     * #disconnect} and {@link #close} apply to both.
+     */
+    public synchronized Backend fork() {
+        Upstream fork = new Upstream(vertx, given, options, random, heapBytes, this);
+        fork.setMembers(endpoints());
+        forks.add(fork);
+        return fork;
+    }
+
+    private void activate() {
+        Upstream from = origin;
+        if (from != null) {
+            set.prefer(from.currentEndpoint());
+            origin = null;
+        }
     }
 
     /**
@@ -105,6 +146,7 @@ public final class Upstream implements Backend {
         if (closed || members.isEmpty()) {
             return;
         }
+        forks.forEach(fork -> fork.setMembers(members));
         for (EndpointClient client : List.copyOf(clients.values())) {
             Endpoint endpoint = client.endpoint();
             if (!given.contains(endpoint) && members.stream().noneMatch(endpoint::isSameAs) && !client.isBusy()) {
@@ -155,6 +197,7 @@ public final class Upstream implements Backend {
     /** Closes the current connection, which fails all calls and streams on it. The next call reconnects. */
     public void disconnect() {
         set.current().disconnect();
+        forks.forEach(Upstream::disconnect);
     }
 
     /** All known endpoints. */
@@ -177,11 +220,13 @@ public final class Upstream implements Backend {
         vertx.cancelTimer(ticker);
         List<Future<Void>> closing = new ArrayList<>();
         clients.values().forEach(client -> closing.add(client.close()));
+        forks.forEach(fork -> closing.add(fork.close()));
         return Future.join(closing).mapEmpty();
     }
 
     @Override
     public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
+        activate();
         long pending = pendingBytes.addAndGet(request.length);
         if (pending > maxPendingBytes && pending > request.length && !context.isInternal()) {
             pendingBytes.addAndGet(-request.length);
@@ -198,6 +243,7 @@ public final class Upstream implements Backend {
 
     @Override
     public StreamCall open(EtcdMethod method, CallContext context, StreamSink sink) {
+        activate();
         if (method == EtcdMethod.LEASE_KEEP_ALIVE && set.size() > 1) {
             return new HedgedKeepAlive(vertx, set, (round, lane) -> open(method, context, round, lane), sink);
         }
@@ -252,6 +298,10 @@ public final class Upstream implements Backend {
 
     /** Probes unresponsive endpoints and disconnects those that fail the probe. */
     private void probeEndpoints() {
+        if (origin != null) {
+            return; // a probe would connect
+        }
+        forks.forEach(Upstream::probeEndpoints);
         EndpointClient current = set.current();
         for (EndpointClient client : clients.values()) {
             if ((client == current || client.isBusy()) && client.isSilent() && probing.add(client)) {

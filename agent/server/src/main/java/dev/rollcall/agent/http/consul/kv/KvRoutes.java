@@ -44,13 +44,15 @@ public final class KvRoutes {
      * Creates the routes and begins to renew the sessions of this agent.
      *
      * @param clients the store, for requests with a token
-     * @param agent the store, for requests without a token and to renew sessions
+     * @param anonymous the store, for requests without a token
+     * @param agent the store, to renew the sessions of this agent
      * @param node name of this agent
      * @param datacenter the only datacenter whose data can be requested
      */
     public KvRoutes(
             Vertx vertx,
             Backend clients,
+            Backend anonymous,
             Backend agent,
             String node,
             String datacenter,
@@ -58,6 +60,7 @@ public final class KvRoutes {
         this(
                 vertx,
                 clients,
+                anonymous,
                 agent,
                 node,
                 datacenter,
@@ -69,6 +72,7 @@ public final class KvRoutes {
     KvRoutes(
             Vertx vertx,
             Backend clients,
+            Backend anonymous,
             Backend agent,
             String node,
             String datacenter,
@@ -79,10 +83,10 @@ public final class KvRoutes {
         this.node = node;
         this.datacenter = datacenter;
         this.memory = new BodyMemory(valueBytes);
-        EtcdClient client = new EtcdClient(vertx, agent);
-        this.agentSessions = new AgentSessions(vertx, client, node);
+        EtcdClient client = new EtcdClient(vertx, anonymous);
+        this.agentSessions = new AgentSessions(vertx, new EtcdClient(vertx, agent), node);
         this.blockingQueries = new BlockingQueries(vertx, blockingQueries);
-        this.withoutToken = handlers(agent, client, new Sessions(client, node, agentSessions, false));
+        this.withoutToken = handlers(anonymous, client, new Sessions(client, node, agentSessions, false));
     }
 
     private Handlers handlers(Backend backend, EtcdClient client, Sessions sessions) {

@@ -79,7 +79,7 @@ final class KvFixture implements AutoCloseable {
                 ? memberBackend
                 : new Upstream(vertx, Endpoint.parseList(etcd), ClientOptions.DEFAULT, new Random(1));
         store = new EtcdClient(vertx, backend);
-        routes = new KvRoutes(vertx, backend, backend, NODE, "dc1", blockingQueries, MAX_VALUE_MEMORY);
+        routes = new KvRoutes(vertx, backend, backend, backend, NODE, "dc1", blockingQueries, MAX_VALUE_MEMORY);
         Router router = Router.router(vertx);
         routes.mountOn(router);
         server = vertx.createHttpServer().requestHandler(router);
