@@ -48,6 +48,8 @@ final class LimitMetrics {
                 "rollcall_client_held_bytes",
                 "Memory held by unsent responses and incomplete requests.",
                 memory::heldBytes);
+        metrics.gauge(
+                "rollcall_large_requests_waiting", "Large requests that wait for memory.", memory::waitingRequests);
         metrics.functionCounter(
                 "rollcall_client_connections_cut_total",
                 "Connections closed because they held too much memory.",

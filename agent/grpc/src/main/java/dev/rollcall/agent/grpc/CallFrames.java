@@ -15,6 +15,7 @@ final class CallFrames extends Http2FrameAdapter {
     private final ReadinessGate gate;
     private final EventLoopLimiter limiter;
     private final ControlFrameLimiter controlFrames;
+    private boolean settingsAcknowledged;
 
     CallFrames(GrpcConnection connection, GrpcConnection.Parts parts, ConnectionLimits limits) {
         this.connection = connection;
@@ -58,23 +59,23 @@ final class CallFrames extends Http2FrameAdapter {
             connection.writeHeaders(stream, refusal, true);
             return;
         }
-        MessageReader reader = new MessageReader(service.maxMessageBytes(), RequestHeaders.encoding(headers));
+        MessageReader reader = new MessageReader(
+                service.maxMessageBytes(), limiter.streamWindowBytes(), RequestHeaders.encoding(headers));
         connection.open(stream, reader, RequestHeaders.timeoutMs(headers)).start(service.handler(), headers);
     }
 
     @Override
     public int onDataRead(ChannelHandlerContext context, int streamId, ByteBuf data, int padding, boolean last) {
-        int bytes = data.readableBytes() + padding;
         ServerCall call = connection.call(connection.connection().stream(streamId));
-        if (call != null) {
-            call.received(data, last);
-            GrpcService service = gate.service();
-            if (call.holdsRequest() && service != null && !limiter.hasMemoryForRequest()) {
-                limiter.countRefusal();
-                call.close(service.overloaded());
-            }
+        return call == null ? data.readableBytes() + padding : call.received(data, padding, last);
+    }
+
+    @Override
+    public void onSettingsAckRead(ChannelHandlerContext context) throws Http2Exception {
+        if (!settingsAcknowledged) {
+            settingsAcknowledged = true;
+            connection.windowChanged();
         }
-        return bytes;
     }
 
     @Override

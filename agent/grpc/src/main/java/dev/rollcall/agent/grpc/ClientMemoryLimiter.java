@@ -14,7 +14,8 @@ public final class ClientMemoryLimiter {
      * The limits of all clients together.
      *
      * @param openCalls unary calls and streams; more are refused before they begin
-     * @param heldBytes of unread responses, which may take three quarters of it, and of incomplete requests
+     * @param heldBytes of unread responses, which may take three quarters of it, and of incomplete requests. Requests that are larger
+     *     than the window of a stream have another quarter of it, and another half while they wait
      */
     public record Limits(long openCalls, long heldBytes) {
         /** More than a test needs. */
@@ -27,9 +28,16 @@ public final class ClientMemoryLimiter {
         }
     }
 
+    /** One frame. */
+    private static final int MIN_STREAM_WINDOW_BYTES = 16 << 10;
+    /** Large requests that can wait, each with one window; fewer if that is the smallest window. */
+    private static final int WAITING_REQUESTS = 128;
+
     private final Limits limits;
     private final List<EventLoopLimiter> loops = new CopyOnWriteArrayList<>();
     private final ThreadLocal<EventLoopLimiter> own;
+    final int streamWindowBytes;
+    final LargeRequestQueue largeRequests;
     final LongAdder closedConnections = new LongAdder();
     final LongAdder refusedCalls = new LongAdder();
 
@@ -39,6 +47,11 @@ public final class ClientMemoryLimiter {
      */
     public ClientMemoryLimiter(Vertx vertx, Limits limits, int eventLoops) {
         this.limits = limits;
+        long waitingBytes = limits.heldBytes() / 2;
+        streamWindowBytes = (int) Math.max(
+                MIN_STREAM_WINDOW_BYTES,
+                Math.min(waitingBytes / WAITING_REQUESTS, ConnectionLimits.STREAM_WINDOW_BYTES));
+        largeRequests = new LargeRequestQueue(limits.heldBytes() / 4, waitingBytes);
         long callsEach = Math.max(1, limits.openCalls() / eventLoops);
         own = ThreadLocal.withInitial(() -> {
             EventLoopLimiter limiter = new EventLoopLimiter(vertx, this, callsEach);
@@ -67,8 +80,18 @@ public final class ClientMemoryLimiter {
         return loops.stream().mapToLong(EventLoopLimiter::openCalls).sum();
     }
 
-    /** Memory held now by unread responses and incomplete requests. */
+    /** Memory held now by unread responses, incomplete requests and large requests. */
     public long heldBytes() {
+        return connectionBytes() + largeRequests.heldBytes();
+    }
+
+    /** Large requests that wait for memory. */
+    public long waitingRequests() {
+        return largeRequests.waitingRequests();
+    }
+
+    /** Memory that counts for {@link #maxHeldBytes}. */
+    long connectionBytes() {
         long sum = 0;
         for (EventLoopLimiter loop : loops) {
             sum += loop.heldBytes();

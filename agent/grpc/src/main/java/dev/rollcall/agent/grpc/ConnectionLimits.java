@@ -15,10 +15,10 @@ public record ConnectionLimits(
         int maxStreams, int maxControlFramesPerSecond, long firstRequestMs, KeepaliveTimes keepalive) {
     /** Largest header list of a request, counted as HTTP/2 does, and longest request line of HTTP/1.1. */
     static final int MAX_HEADER_BYTES = 16 << 10;
-    /** Receive window of a stream. */
+    /** Receive window of a stream of plain HTTP/2, and the largest one of a gRPC call. */
     static final int STREAM_WINDOW_BYTES = 1 << 20;
-    /** Receive window of a connection. */
-    static final int CONNECTION_WINDOW_BYTES = 1 << 24;
+    /** Receive window of a connection. So large that requests that wait for memory cannot block the other streams. */
+    static final int CONNECTION_WINDOW_BYTES = 1 << 30;
 
     public static final ConnectionLimits DEFAULT = new ConnectionLimits(20_000, 10_000, 30_000, KeepaliveTimes.DEFAULT);
 
@@ -29,10 +29,10 @@ public record ConnectionLimits(
     }
 
     /** The HTTP/2 settings that announce these limits to the client. */
-    Http2Settings http2Settings() {
+    Http2Settings http2Settings(int streamWindowBytes) {
         return new Http2Settings()
                 .maxConcurrentStreams(maxStreams)
-                .initialWindowSize(STREAM_WINDOW_BYTES)
+                .initialWindowSize(streamWindowBytes)
                 .maxHeaderListSize(MAX_HEADER_BYTES);
     }
 }

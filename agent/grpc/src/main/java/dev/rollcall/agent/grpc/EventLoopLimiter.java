@@ -58,7 +58,7 @@ final class EventLoopLimiter {
             }
             bytes += more;
             heldBytes.lazySet(heldBytes.get() + more);
-            if (all.heldBytes() > all.maxHeldBytes()) {
+            if (all.connectionBytes() > all.maxHeldBytes()) {
                 checkLater(); // some responses are sent without asking for memory first
             }
         }
@@ -77,7 +77,7 @@ final class EventLoopLimiter {
             if (bytes == 0) {
                 accounts.remove(this);
             }
-            if (!waiting.isEmpty() && all.heldBytes() < all.maxResponseBytes()) {
+            if (!waiting.isEmpty() && all.connectionBytes() < all.maxResponseBytes()) {
                 resume();
             }
         }
@@ -121,6 +121,14 @@ final class EventLoopLimiter {
         openCalls.lazySet(openCalls.get() - 1);
     }
 
+    int streamWindowBytes() {
+        return all.streamWindowBytes;
+    }
+
+    LargeRequestQueue largeRequests() {
+        return all.largeRequests;
+    }
+
     /** Counts a call that is refused for lack of memory. */
     void countRefusal() {
         all.refusedCalls.increment();
@@ -137,12 +145,12 @@ final class EventLoopLimiter {
     }
 
     private boolean hasMemory(long limit) {
-        if (all.heldBytes() < limit) {
+        if (all.connectionBytes() < limit) {
             return true;
         }
-        closeStalled(all.heldBytes() - limit);
+        closeStalled(all.connectionBytes() - limit);
         checkLater();
-        return all.heldBytes() < limit;
+        return all.connectionBytes() < limit;
     }
 
     /** Runs a task once there is memory for responses. */

@@ -27,8 +27,10 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -65,6 +67,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
     }
 
     private final Context context;
+    private final ReadinessGate gate;
     private final EventLoopLimiter limiter;
     private final EventLoopLimiter.Account account;
     private final ConnectionTimeouts timeouts;
@@ -106,6 +109,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
             ConnectionLimits limits) {
         super(decoder, encoder, settings);
         this.context = parts.context();
+        this.gate = parts.gate();
         this.limiter = parts.limiter();
         this.timeouts = parts.timeouts();
         this.commonName = parts.commonName();
@@ -134,7 +138,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
                     .flowController(new DefaultHttp2RemoteFlowController(
                             connection, new UniformStreamByteDistributor(connection)));
             connection(connection);
-            initialSettings(limits.http2Settings());
+            initialSettings(limits.http2Settings(parts.limiter().streamWindowBytes()));
             decoderEnforceMaxRstFramesPerWindow(limits.maxControlFramesPerSecond(), 1);
             encoderEnforceMaxRstFramesPerWindow(limits.maxControlFramesPerSecond(), 1);
             gracefulShutdownTimeoutMillis(0);
@@ -353,6 +357,34 @@ final class GrpcConnection extends Http2ConnectionHandler {
         headerTableSize = -1;
     }
 
+    /**
+     * The client has acknowledged the window of streams. Streams that began with HTTP/2's larger default may have none left, and Netty's
+     * codec sends an update only after more data.
+     */
+    void windowChanged() throws Http2Exception {
+        connection().forEachActiveStream(stream -> {
+            decoder().flowController().incrementWindowSize(stream, 0);
+            return true;
+        });
+        calls().forEach(ServerCall::windowChanged);
+    }
+
+    private List<ServerCall> calls() {
+        List<ServerCall> calls = new ArrayList<>();
+        try {
+            connection().forEachActiveStream(stream -> {
+                ServerCall call = call(stream);
+                if (call != null) {
+                    calls.add(call);
+                }
+                return true;
+            });
+        } catch (Http2Exception e) {
+            throw new IllegalStateException(e);
+        }
+        return calls;
+    }
+
     /** Whether headers or data were sent since this was last asked. Clients ping while they receive a large message. */
     boolean hasResponded() {
         boolean since = responded;
@@ -403,6 +435,33 @@ final class GrpcConnection extends Http2ConnectionHandler {
 
     Vertx vertx() {
         return context.owner();
+    }
+
+    void runOnContext(Runnable task) {
+        context.runOnContext(v -> task.run());
+    }
+
+    void fail(Http2Exception cause) {
+        onError(channel(), true, cause);
+    }
+
+    boolean hasMemoryForRequest() {
+        return limiter.hasMemoryForRequest();
+    }
+
+    LargeRequestQueue largeRequests() {
+        return limiter.largeRequests();
+    }
+
+    /** Counts a call that is refused for lack of memory, and returns its status. */
+    GrpcStatus refusal() {
+        limiter.countRefusal();
+        return Objects.requireNonNull(gate.service()).overloaded();
+    }
+
+    /** Refuses the large requests of this connection that wait for memory. */
+    void refuseWaitingRequests() {
+        calls().stream().filter(ServerCall::isWaitingForMemory).forEach(ServerCall::refuse);
     }
 
     void writeHeaders(Http2Stream stream, Http2Headers headers, boolean last) {
@@ -464,7 +523,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
             flow.writePendingBytes();
             message.hold();
         } catch (Http2Exception e) {
-            onError(channel(), true, e);
+            fail(e);
         }
     }
 

@@ -146,6 +146,7 @@ public final class GrpcServer {
         pipeline.addLast(timeouts);
         pipeline.addLast(new ProtocolDetector(
                 config.limits(),
+                connections.limiter().streamWindowBytes(),
                 gate,
                 timeouts,
                 (detector, sentSettings) -> addGrpcHandlers(detector, sentSettings, timeouts)));

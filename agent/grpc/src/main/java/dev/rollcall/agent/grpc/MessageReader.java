@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class MessageReader {
     private static final int PREFIX_BYTES = 5;
+
     /** Space reserved for a message before its bytes have arrived. */
     private static final int INITIAL_BYTES = 64 << 10;
 
@@ -21,6 +22,7 @@ final class MessageReader {
     private static final String GZIP = "gzip";
 
     private final int maxBytes;
+    private final int windowBytes;
     private final @Nullable String encoding;
     private final byte[] prefix = new byte[PREFIX_BYTES];
     private int prefixBytes;
@@ -43,8 +45,12 @@ final class MessageReader {
         }
     }
 
-    /** @param encoding the call's {@code grpc-encoding}; null if it has none */
-    MessageReader(int maxBytes, @Nullable String encoding) {
+    /**
+     * @param windowBytes flow-control window of the stream
+     * @param encoding the call's {@code grpc-encoding}; null if it has none
+     */
+    MessageReader(int maxBytes, int windowBytes, @Nullable String encoding) {
+        this.windowBytes = windowBytes;
         this.maxBytes = maxBytes;
         this.encoding = encoding;
     }
@@ -87,11 +93,13 @@ final class MessageReader {
             return whole;
         }
         if (part == null) {
-            part = new byte[Math.min(length, INITIAL_BYTES)];
+            part = new byte[Math.min(length, Math.min(INITIAL_BYTES, windowBytes))];
         }
         int more = Math.min(length - partialBytes, data.readableBytes());
         if (partialBytes + more > part.length) {
-            part = Arrays.copyOf(part, Math.min(length, Math.max(part.length * 2, partialBytes + more)));
+            // A message that waits for memory must not take more than its window.
+            int doubled = partialBytes + more > windowBytes ? part.length * 2 : Math.min(part.length * 2, windowBytes);
+            part = Arrays.copyOf(part, Math.min(length, Math.max(doubled, partialBytes + more)));
         }
         data.readBytes(part, partialBytes, more);
         partialBytes += more;
@@ -124,6 +132,32 @@ final class MessageReader {
     /** Whether a message has begun that is not complete. */
     boolean isIncomplete() {
         return prefixBytes > 0;
+    }
+
+    /** Whether an incomplete message is larger than the window. */
+    boolean isLarge() {
+        return partial != null && length > windowBytes;
+    }
+
+    int windowBytes() {
+        return windowBytes;
+    }
+
+    /** Size of the current message. */
+    int length() {
+        return length;
+    }
+
+    /** The received part of an incomplete message. */
+    int receivedBytes() {
+        return partialBytes;
+    }
+
+    /** Allocates the memory of the whole incomplete message. */
+    void allocate() {
+        if (partial != null) {
+            partial = Arrays.copyOf(partial, length);
+        }
     }
 
     /** Memory held by a message that is not complete. */

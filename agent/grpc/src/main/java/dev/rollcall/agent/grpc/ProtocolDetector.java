@@ -36,6 +36,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     private static final ByteBuf PREFACE = Http2CodecUtil.connectionPrefaceBuf();
 
     private final ConnectionLimits limits;
+    private final int streamWindowBytes;
     private final @Nullable ReadinessGate gate;
     private final ConnectionTimeouts timeouts;
     private final GrpcHandlers grpc;
@@ -63,12 +64,18 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     }
 
     /**
+     * @param streamWindowBytes receive window of a gRPC call
      * @param gate of the service; null if the port serves no gRPC
      * @param grpc serves a connection that turns out to be gRPC
      */
     ProtocolDetector(
-            ConnectionLimits limits, @Nullable ReadinessGate gate, ConnectionTimeouts timeouts, GrpcHandlers grpc) {
+            ConnectionLimits limits,
+            int streamWindowBytes,
+            @Nullable ReadinessGate gate,
+            ConnectionTimeouts timeouts,
+            GrpcHandlers grpc) {
         this.limits = limits;
+        this.streamWindowBytes = streamWindowBytes;
         this.gate = gate;
         this.timeouts = timeouts;
         this.grpc = grpc;
@@ -162,6 +169,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
         } else {
             readPieceByPiece(context.channel());
             if (sentSettings > 0) {
+                announcePlainWindow(context);
                 context.pipeline().addAfter(context.name(), null, new SentSettingsFilter(sentSettings));
             }
         }
@@ -209,13 +217,22 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     private void sendSettings(ChannelHandlerContext context) {
         if (!settingsSent && received.readableBytes() >= PREFACE.readableBytes()) {
             settingsSent = true;
-            var unused = writer.writeSettings(context, limits.http2Settings(), context.newPromise());
+            var unused = writer.writeSettings(context, limits.http2Settings(streamWindowBytes), context.newPromise());
         }
         for (; acknowledged < frames.settings; acknowledged++) {
             var unused = writer.writeSettingsAck(context, context.newPromise());
             timeouts.startPings(() -> sendPing(context));
         }
         context.flush();
+    }
+
+    /** The Vert.x server assumes that the client knows its window, and would send no update for a smaller one. */
+    private void announcePlainWindow(ChannelHandlerContext context) {
+        if (streamWindowBytes != ConnectionLimits.STREAM_WINDOW_BYTES) {
+            Http2Settings settings = new Http2Settings().initialWindowSize(ConnectionLimits.STREAM_WINDOW_BYTES);
+            var unused = writer.writeSettings(context, settings, context.newPromise());
+            context.flush();
+        }
     }
 
     private void sendPing(ChannelHandlerContext context) {

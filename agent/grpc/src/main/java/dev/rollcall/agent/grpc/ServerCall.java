@@ -35,6 +35,10 @@ public final class ServerCall {
     private CallListener listener = IGNORE;
     private @Nullable Runnable onWritable;
     private @Nullable Runnable onClosed;
+    private @Nullable LargeRequest large;
+    /** Size of a message that the listener keeps until the client half-closes. */
+    private int keptBytes;
+
     private long deadlineTimer = NO_TIMER;
     private int heldRequestBytes;
     private int heldResponseBytes;
@@ -93,6 +97,9 @@ public final class ServerCall {
         }
         if (!headersSent) {
             headersSent = true;
+            if (halfClosed) {
+                releaseLargeRequest();
+            }
             connection.writeHeaders(stream, ResponseHeaders.INITIAL, false);
         }
         connection.write(this, stream, message);
@@ -160,30 +167,84 @@ public final class ServerCall {
         });
     }
 
-    /** Handles a DATA frame. */
-    void received(ByteBuf data, boolean last) {
+    /**
+     * Handles a DATA frame.
+     *
+     * @return how many of its bytes the client may send again
+     */
+    int received(ByteBuf data, int padding, boolean last) {
         halfClosed = last;
-        int before = reader.heldBytes();
+        int bytes = data.readableBytes() + padding;
         guard(() -> {
             while (data.isReadable() && !isClosed()) {
                 byte[] message = reader.next(data);
                 if (message != null) {
                     listener.message(message);
+                    if (large != null && (keptBytes == 0 || !large.isGranted())) {
+                        releaseLargeRequest();
+                    }
                 }
             }
         });
-        holdRequest(reader.heldBytes() - before);
         if (last) {
             receivedEnd();
+            return bytes;
+        }
+        return awaitRest(bytes);
+    }
+
+    /** The client has acknowledged a window that may be smaller than the one it has used. */
+    void windowChanged() {
+        if (!halfClosed) {
+            awaitRest(0);
+        }
+    }
+
+    /** Counts the memory of an incomplete request. Returns how many of the received bytes the client may send again. */
+    private int awaitRest(int bytes) {
+        if (keptBytes > 0 && reader.isIncomplete()) {
+            close(UnaryListener.SECOND_MESSAGE); // it would use the reservation of the first one
+        }
+        if (large == null && reader.isLarge()) {
+            large = new LargeRequest(connection, this, stream, reader);
+        }
+        int returned = large == null ? bytes : large.received(bytes);
+        boolean counted = isClosed() || (large != null && large.isReserved());
+        holdRequest(counted ? 0 : reader.heldBytes() + keptBytes);
+        if (heldRequestBytes > 0 && !connection.hasMemoryForRequest()) {
+            refuse();
+        }
+        return returned;
+    }
+
+    /** Ends the call for lack of memory, before its request is complete. */
+    void refuse() {
+        if (!isClosed()) {
+            close(connection.refusal());
+        }
+    }
+
+    boolean isWaitingForMemory() {
+        return large != null && large.isWaiting();
+    }
+
+    void releaseLargeRequest() {
+        LargeRequest request = large;
+        if (request != null) {
+            large = null;
+            request.release();
         }
     }
 
     /** The client has half-closed the stream. */
     void receivedEnd() {
         halfClosed = true;
-        holdRequest(-heldRequestBytes);
+        holdRequest(0);
         if (reader.isIncomplete()) {
             close(new GrpcStatus(GrpcStatus.INTERNAL, "unexpected EOF"));
+        }
+        if (large != null) {
+            large.execute();
         }
         guard(listener::halfClosed);
     }
@@ -205,16 +266,16 @@ public final class ServerCall {
         }
     }
 
-    /** Counts the memory of an incomplete request. */
-    void holdRequest(int bytes) {
-        if (!isClosed() && (!halfClosed || bytes < 0)) {
-            heldRequestBytes += bytes;
-            connection.hold(bytes);
-        }
+    /** The listener keeps a message until the client half-closes. */
+    void keepRequest(int bytes) {
+        keptBytes = bytes;
     }
 
-    boolean holdsRequest() {
-        return heldRequestBytes > 0;
+    /** Sets the memory of the incomplete request that counts for the connection. */
+    private void holdRequest(int bytes) {
+        int change = bytes - heldRequestBytes;
+        heldRequestBytes = bytes;
+        connection.hold(change);
     }
 
     /** Counts the memory of messages that wait to be sent. */
@@ -249,9 +310,9 @@ public final class ServerCall {
     }
 
     private void finish(GrpcStatus with) {
-        connection.hold(-heldRequestBytes);
-        heldRequestBytes = 0;
+        holdRequest(0);
         reader.discard();
+        releaseLargeRequest();
         onWritable = null;
         if (deadlineTimer != NO_TIMER) {
             connection.vertx().cancelTimer(deadlineTimer);

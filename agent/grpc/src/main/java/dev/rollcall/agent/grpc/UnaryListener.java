@@ -4,6 +4,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Receives the request of a unary call: one message, complete when the client half-closes. */
 public abstract class UnaryListener implements CallListener {
+    static final GrpcStatus SECOND_MESSAGE =
+            new GrpcStatus(GrpcStatus.INTERNAL, "grpc: more than one request message for a unary call");
+
     private final ServerCall call;
     private byte @Nullable [] request;
 
@@ -17,10 +20,10 @@ public abstract class UnaryListener implements CallListener {
     @Override
     public final void message(byte[] message) {
         if (request != null) {
-            call.close(new GrpcStatus(GrpcStatus.INTERNAL, "grpc: more than one request message for a unary call"));
+            call.close(SECOND_MESSAGE);
         } else {
             request = message;
-            call.holdRequest(message.length);
+            call.keepRequest(message.length);
         }
     }
 

@@ -356,9 +356,9 @@ class ClientLimitsTest {
     /** Only the call is refused; the other calls of its connection continue. */
     @Test
     void incompleteMessagesBeyondTheMemoryAreRefused() {
-        int port = serve(100, 1_000, 2 * VALUE_BYTES);
+        int port = serve(100, 1_000, 35_000);
         TestClient silent = TestClient.notReading(server, port);
-        Buffer half = TestClient.framed(TestService.put("k", VALUE_BYTES)).slice(0, 60_000);
+        Buffer half = TestClient.framed(TestService.put("k", 10_000)).slice(0, 6_000);
         for (int i = 0; i < 3; i++) {
             server.call(() -> silent.beginPaused(TestService.PUT).compose(call -> call.write(half)));
         }
