@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /*
  * HTTP/2 lets a client send requests without reading the responses, which then wait in this process: flow control limits what is
@@ -39,6 +41,7 @@ final class EventLoopLimiter {
     /** Memory held for one connection. */
     final class Account implements ClientMemory {
         private final Runnable closeConnection;
+        private @Nullable Consumer<Runnable> resetCalls;
         private long bytes;
         /** Since the last progress. */
         private long releasedBytes;
@@ -90,6 +93,32 @@ final class EventLoopLimiter {
         @Override
         public void whenAvailable(Runnable task) {
             whenMemory(task);
+        }
+
+        /** @param reset ends the calls that hold memory instead of the whole connection, and then runs the given task */
+        void whenStalled(Consumer<Runnable> reset) {
+            resetCalls = reset;
+        }
+
+        private void evict() {
+            closing = true;
+            if (resetCalls == null) {
+                close();
+                return;
+            }
+            long before = bytes;
+            resetCalls.accept(() -> {
+                if (bytes > before / 2) {
+                    close(); // the client does not read from its socket
+                } else {
+                    closing = false;
+                }
+            });
+        }
+
+        private void close() {
+            all.closedConnections.increment();
+            closeConnection.run();
         }
 
         private void progressed() {
@@ -195,9 +224,7 @@ final class EventLoopLimiter {
             }
             excess -= account.bytes; // also if it is being closed already
             if (!account.closing) {
-                account.closing = true;
-                all.closedConnections.increment();
-                account.closeConnection.run();
+                account.evict();
             }
         }
     }

@@ -83,6 +83,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
     private boolean paused;
 
     private boolean memoryAwaited;
+    private boolean shared;
     private boolean responded;
     private Drain drain = Drain.NONE;
     private boolean inactive;
@@ -457,6 +458,22 @@ final class GrpcConnection extends Http2ConnectionHandler {
     GrpcStatus refusal() {
         limiter.countRefusal();
         return Objects.requireNonNull(gate.service()).overloaded();
+    }
+
+    void markShared() {
+        if (!shared) {
+            shared = true;
+            account.whenStalled(done -> runOnContext(() -> {
+                calls().forEach(ServerCall::resetIfHoldingMemory);
+                done.run();
+            }));
+        }
+    }
+
+    /** Resets a stream for lack of memory. Its unsent responses are dropped. */
+    void evict(Http2Stream stream) {
+        limiter.countRefusal();
+        reset(stream, Http2Error.CANCEL);
     }
 
     /** Refuses the large requests of this connection that wait for memory. */

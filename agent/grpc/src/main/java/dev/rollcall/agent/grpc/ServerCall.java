@@ -86,6 +86,20 @@ public final class ServerCall {
         longLived = true;
     }
 
+    /**
+     * A proxy sends this call, so its connection carries the calls of many clients. If that connection stalls while memory is short,
+     * only the calls that hold memory are reset.
+     */
+    public void markForwarded() {
+        connection.markShared();
+    }
+
+    void resetIfHoldingMemory() {
+        if (heldResponseBytes > 0 || heldRequestBytes > 0) {
+            connection.evict(stream);
+        }
+    }
+
     boolean isLongLived() {
         return longLived;
     }

@@ -73,6 +73,9 @@ public final class EtcdGrpcService {
             call.close(CallErrors.status(e));
             return new EtcdStreamCall(metered); // counts the outcome
         }
+        if (context.forwarded()) {
+            call.markForwarded();
+        }
         if (method.kind() == EtcdMethod.Kind.READ || method.kind() == EtcdMethod.Kind.WRITE) {
             return new EtcdUnaryCall(backend, method, context, metered);
         }
