@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /*
  * HTTP/2 lets a client send requests without reading the responses, which then wait in this process: flow control limits what is
@@ -39,6 +41,7 @@ final class EventLoopLimiter {
     /** Memory held for one connection. */
     final class Account implements ClientMemory {
         private final Runnable closeConnection;
+        private @Nullable Consumer<Runnable> resetCalls;
         private long bytes;
         /** Since the last progress. */
         private long releasedBytes;
@@ -58,7 +61,7 @@ final class EventLoopLimiter {
             }
             bytes += more;
             heldBytes.lazySet(heldBytes.get() + more);
-            if (all.heldBytes() > all.maxHeldBytes()) {
+            if (all.connectionBytes() > all.maxHeldBytes()) {
                 checkLater(); // some responses are sent without asking for memory first
             }
         }
@@ -77,7 +80,7 @@ final class EventLoopLimiter {
             if (bytes == 0) {
                 accounts.remove(this);
             }
-            if (!waiting.isEmpty() && all.heldBytes() < all.maxResponseBytes()) {
+            if (!waiting.isEmpty() && all.connectionBytes() < all.maxResponseBytes()) {
                 resume();
             }
         }
@@ -90,6 +93,32 @@ final class EventLoopLimiter {
         @Override
         public void whenAvailable(Runnable task) {
             whenMemory(task);
+        }
+
+        /** @param reset ends the calls that hold memory instead of the whole connection, and then runs the given task */
+        void whenStalled(Consumer<Runnable> reset) {
+            resetCalls = reset;
+        }
+
+        private void evict() {
+            closing = true;
+            if (resetCalls == null) {
+                close();
+                return;
+            }
+            long before = bytes;
+            resetCalls.accept(() -> {
+                if (bytes > before / 2) {
+                    close(); // the client does not read from its socket
+                } else {
+                    closing = false;
+                }
+            });
+        }
+
+        private void close() {
+            all.closedConnections.increment();
+            closeConnection.run();
         }
 
         private void progressed() {
@@ -121,6 +150,14 @@ final class EventLoopLimiter {
         openCalls.lazySet(openCalls.get() - 1);
     }
 
+    int streamWindowBytes() {
+        return all.streamWindowBytes;
+    }
+
+    LargeRequestQueue largeRequests() {
+        return all.largeRequests;
+    }
+
     /** Counts a call that is refused for lack of memory. */
     void countRefusal() {
         all.refusedCalls.increment();
@@ -137,12 +174,12 @@ final class EventLoopLimiter {
     }
 
     private boolean hasMemory(long limit) {
-        if (all.heldBytes() < limit) {
+        if (all.connectionBytes() < limit) {
             return true;
         }
-        closeStalled(all.heldBytes() - limit);
+        closeStalled(all.connectionBytes() - limit);
         checkLater();
-        return all.heldBytes() < limit;
+        return all.connectionBytes() < limit;
     }
 
     /** Runs a task once there is memory for responses. */
@@ -187,9 +224,7 @@ final class EventLoopLimiter {
             }
             excess -= account.bytes; // also if it is being closed already
             if (!account.closing) {
-                account.closing = true;
-                all.closedConnections.increment();
-                account.closeConnection.run();
+                account.evict();
             }
         }
     }

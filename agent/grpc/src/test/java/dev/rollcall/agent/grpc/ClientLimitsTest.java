@@ -361,8 +361,8 @@ class ClientLimitsTest {
     /** Only the call is refused; the other calls of its connection continue. */
     @Test
     void incompleteMessagesBeyondTheMemoryAreRefused() {
-        int port = serve(100, 1_000, 2 * VALUE_BYTES);
-        byte[] half = Arrays.copyOf(GrpcChannel.framed(TestService.put("k", VALUE_BYTES)), 60_000);
+        int port = serve(100, 1_000, 35_000);
+        byte[] half = Arrays.copyOf(GrpcChannel.framed(TestService.put("k", 10_000)), 6_000);
         for (int i = 0; i < 3; i++) {
             beginNonReading(port, TestService.PUT).write(half, false);
         }
