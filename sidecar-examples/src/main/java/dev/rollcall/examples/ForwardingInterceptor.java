@@ -78,7 +78,7 @@ final class ForwardingInterceptor implements ProxyInterceptor {
         int end = pathSegmentEnd(uri);
         String name = uri.substring(Math.min(1, end), end);
         if (!ServiceAddress.isValidName(name)) {
-            return respond(context, new Problem(404, "No such route", "the path must begin with /<service>/"));
+            return respond(context, new GatewayProblem(404, "No such route", "the path must begin with /<service>/"));
         }
         request.setURI(uri.startsWith("/", end) ? uri.substring(end) : "/" + uri.substring(end));
         HopByHopHeaders.remove(request.headers());
@@ -168,7 +168,7 @@ final class ForwardingInterceptor implements ProxyInterceptor {
         }
         response.headers().clear();
         response.setChunked(false).setStatusMessage("Bad Gateway");
-        new Problem(502, "No response", "the response was truncated: " + cause.getMessage())
+        new GatewayProblem(502, "No response", "the response was truncated: " + cause.getMessage())
                 .send(context.request().proxiedRequest());
     }
 
@@ -206,22 +206,22 @@ final class ForwardingInterceptor implements ProxyInterceptor {
         return vertx.timer(RETRY_DELAY_MS, TimeUnit.MILLISECONDS).compose(v -> send(context));
     }
 
-    private static Problem problem(Attempts failed, Throwable failure) {
+    private static GatewayProblem problem(Attempts failed, Throwable failure) {
         String detail = failed.service.name() + ": " + failure.getMessage();
         if (failure instanceof NoEndpointsException || failure instanceof ConnectionPoolTooBusyException) {
-            return new Problem(503, "Service unavailable", detail);
+            return new GatewayProblem(503, "Service unavailable", detail);
         }
-        return new Problem(502, failed.connected ? "No response" : "Cannot connect", detail);
+        return new GatewayProblem(502, failed.connected ? "No response" : "Cannot connect", detail);
     }
 
-    private Future<ProxyResponse> respond(ProxyContext context, Problem problem) {
+    private Future<ProxyResponse> respond(ProxyContext context, GatewayProblem problem) {
         stats.problems.increment();
         discardBody(context.request().proxiedRequest());
         boolean head = HttpMethod.HEAD.equals(context.request().getMethod());
         return Future.succeededFuture(context.request()
                 .response()
                 .setStatusCode(problem.status())
-                .setBody(head ? null : Body.body(problem.body(), MediaType.parse(Problem.MEDIA_TYPE))));
+                .setBody(head ? null : Body.body(problem.body(), MediaType.parse(GatewayProblem.MEDIA_TYPE))));
     }
 
     private static boolean hasBody(HttpServerRequest request) {

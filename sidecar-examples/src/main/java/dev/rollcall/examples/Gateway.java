@@ -139,6 +139,6 @@ public final class Gateway {
     private void ready(HttpServerRequest request) {
         Future.all(services.stream().map(resolver::endpoints).toList())
                 .onSuccess(known -> request.response().end("ready\n"))
-                .onFailure(unknown -> new Problem(503, "Not ready", "" + unknown.getMessage()).send(request));
+                .onFailure(unknown -> new GatewayProblem(503, "Not ready", "" + unknown.getMessage()).send(request));
     }
 }

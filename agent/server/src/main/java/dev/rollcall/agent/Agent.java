@@ -1,7 +1,5 @@
 package dev.rollcall.agent;
 
-import java.util.Random;
-import dev.rollcall.net.Backoff;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.config.AgentConfig;
@@ -37,6 +35,7 @@ import dev.rollcall.agent.runtime.IdleCheck;
 import dev.rollcall.agent.runtime.SystemdNotifier;
 import dev.rollcall.agent.tls.CertificateNames;
 import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.net.Backoff;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.sqlite.AddressFile;
 import io.vertx.core.Future;
@@ -54,6 +53,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;

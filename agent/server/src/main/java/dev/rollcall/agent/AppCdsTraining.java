@@ -1,9 +1,9 @@
 package dev.rollcall.agent;
 
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.channel.CallListener;
 import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.channel.GrpcClient;
+import dev.rollcall.agent.channel.ResponseListener;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.tls.CertificateAuthority;
 import dev.rollcall.agent.tls.FullHandshakes;
@@ -185,7 +185,7 @@ public final class AppCdsTraining {
     }
 
     /** Creates a watch, and then puts its key. The requests are encoded by hand to keep their builders out of the archive. */
-    private static final class WatchAndPut implements Runnable, CallListener {
+    private static final class WatchAndPut implements Runnable, ResponseListener {
         /** The creation of the watch, the response to the put, and the event. */
         private static final int RESPONSES = 3;
 

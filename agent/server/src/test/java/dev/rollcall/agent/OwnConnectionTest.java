@@ -11,7 +11,7 @@ import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfigException;
-import dev.rollcall.agent.config.ConfigLoader;
+import dev.rollcall.agent.config.flags.ConfigLoader;
 import dev.rollcall.agent.etcd.rpc.MemoryBackend;
 import dev.rollcall.agent.etcd.rpc.ServerFixture;
 import dev.rollcall.agent.grpc.ConnectionLimits;

@@ -17,13 +17,13 @@ import org.jspecify.annotations.Nullable;
 public final class Probes {
     private final EventLoopExecutor loop;
     private final CheckConnections connections;
-    private final Commands commands;
+    private final CommandRunner commands;
     private final ProbeProblems problems;
 
     public Probes(EventLoopExecutor loop, HostLookup hosts) {
         this.loop = loop;
         this.connections = new CheckConnections(loop, hosts);
-        this.commands = new Commands(loop.vertx());
+        this.commands = new CommandRunner(loop.vertx());
         this.problems = new ProbeProblems(loop);
         // Load the classes of the failure path now. Class loading fails without a free file descriptor, and the JVM
         // does not retry it.

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.history;
 
 import dev.rollcall.net.Backoff;
-import dev.rollcall.registry.history.Election.Delay;
+import dev.rollcall.registry.history.RecorderElection.Delay;
 import dev.rollcall.registry.history.RecordingSession.Limits;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.port.KeyValue;
@@ -36,7 +36,7 @@ public final class History {
     private final KeyValue store;
     private final LongSupplier emptyRevision;
     private final Recorder recorder;
-    private final Election election;
+    private final RecorderElection election;
     private final HistoryReader reader;
     private Future<Void> ready = Future.succeededFuture();
     private boolean closed;
@@ -71,7 +71,7 @@ public final class History {
         this.emptyRevision = emptyRevision;
         this.reader = new HistoryReader(vertx, store);
         this.recorder = new Recorder(loop, store, limits, new Backoff(50, 5_000, ThreadLocalRandom.current()));
-        this.election = new Election(loop, store, agent, delay, new Election.Listener() {
+        this.election = new RecorderElection(loop, store, agent, delay, new RecorderElection.Listener() {
             @Override
             public void elected(Compare condition) {
                 recorder.start(condition);

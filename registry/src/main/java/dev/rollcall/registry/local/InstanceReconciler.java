@@ -40,7 +40,7 @@ final class InstanceReconciler {
     private final KeyValue store;
     private final Desired desired;
     private final InstanceKeys keys;
-    private final Lease lease;
+    private final RenewedLease lease;
     private final Backoff backoff = new Backoff(50, 3_000, ThreadLocalRandom.current());
     private AgentIdentity agent;
     private boolean epochAdjusted;
@@ -84,7 +84,7 @@ final class InstanceReconciler {
         this.desired = desired;
         Instance instance = desired.instance(agent);
         this.keys = new InstanceKeys(loop, store, instance.service(), instance.id(), this::reconcile);
-        this.lease = new Lease(loop, store, this::leaseLost);
+        this.lease = new RenewedLease(loop, store, this::leaseLost);
     }
 
     AgentIdentity agent() {
@@ -95,7 +95,7 @@ final class InstanceReconciler {
         return state;
     }
 
-    Lease lease() {
+    RenewedLease lease() {
         return lease;
     }
 

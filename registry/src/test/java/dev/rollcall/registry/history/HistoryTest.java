@@ -7,9 +7,9 @@ import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.Records;
-import dev.rollcall.registry.history.Election.Delay;
 import dev.rollcall.registry.history.HistoryReader.Query;
 import dev.rollcall.registry.history.HistoryReader.Result;
+import dev.rollcall.registry.history.RecorderElection.Delay;
 import dev.rollcall.registry.history.RecordingSession.Limits;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
@@ -323,7 +323,7 @@ class HistoryTest {
     }
 
     private long lease() {
-        return Objects.requireNonNull(store.pair(Election.KEY)).lease();
+        return Objects.requireNonNull(store.pair(RecorderElection.KEY)).lease();
     }
 
     private void put(String service, String id, Status status, String reason, long lease) {

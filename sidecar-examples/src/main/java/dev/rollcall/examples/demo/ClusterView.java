@@ -1,7 +1,7 @@
 package dev.rollcall.examples.demo;
 
-import dev.rollcall.examples.demo.AgentApi.Member;
-import dev.rollcall.examples.demo.AgentApi.Registration;
+import dev.rollcall.examples.demo.DemoHttpClient.Member;
+import dev.rollcall.examples.demo.DemoHttpClient.Registration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
 final class ClusterView {
 
     private final DemoCluster cast;
-    private final AgentApi api;
+    private final DemoHttpClient api;
     private final StepRunner steps;
 
-    ClusterView(DemoCluster cast, AgentApi api, StepRunner steps) {
+    ClusterView(DemoCluster cast, DemoHttpClient api, StepRunner steps) {
         this.cast = cast;
         this.api = api;
         this.steps = steps;

@@ -38,7 +38,7 @@ public final class Demo {
     private final Terminal screen = new Terminal(System.out);
     private final DemoProcesses children;
     private final DemoCluster cast;
-    private final AgentApi api = new AgentApi();
+    private final DemoHttpClient api = new DemoHttpClient();
     private volatile boolean keepFiles;
     private volatile boolean stopping;
 

@@ -24,7 +24,7 @@ final class DemoCluster {
     DemoCluster(DemoProcesses children, Demo.Settings settings) {
         this.children = children;
         this.settings = settings;
-        Ports ports = new Ports(settings.firstPort());
+        PortAllocator ports = new PortAllocator(settings.firstPort());
         gatewayWithoutRetries = ports.allocate();
         gatewayWithRetries = ports.allocate();
         voters = List.of(

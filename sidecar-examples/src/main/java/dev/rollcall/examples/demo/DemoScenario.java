@@ -1,6 +1,6 @@
 package dev.rollcall.examples.demo;
 
-import dev.rollcall.examples.demo.AgentApi.Registration;
+import dev.rollcall.examples.demo.DemoHttpClient.Registration;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
@@ -39,7 +39,7 @@ final class DemoScenario {
 
     private final DemoCluster cast;
     private final Demo.Settings settings;
-    private final AgentApi api;
+    private final DemoHttpClient api;
     private final ClusterView view;
     private final LoadGenerator withoutRetries;
     private final LoadGenerator withRetries;
@@ -52,7 +52,7 @@ final class DemoScenario {
     DemoScenario(
             DemoCluster cast,
             Demo.Settings settings,
-            AgentApi api,
+            DemoHttpClient api,
             LoadGenerator withoutRetries,
             LoadGenerator withRetries,
             StepRunner steps,

@@ -20,7 +20,7 @@ final class Sidecar {
     private volatile @Nullable ChildProcess agent;
     private volatile @Nullable ChildProcess app;
 
-    Sidecar(String agentName, boolean voter, String service, String instance, Ports ports) {
+    Sidecar(String agentName, boolean voter, String service, String instance, PortAllocator ports) {
         this.agentName = agentName;
         this.voter = voter;
         this.service = service;

@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
 final class StatusTable {
 
     private final DemoCluster cast;
-    private final AgentApi api;
+    private final DemoHttpClient api;
 
-    StatusTable(DemoCluster cast, AgentApi api) {
+    StatusTable(DemoCluster cast, DemoHttpClient api) {
         this.cast = cast;
         this.api = api;
     }
@@ -36,16 +36,16 @@ final class StatusTable {
     }
 
     private void addAgents(List<String> lines) {
-        List<AgentApi.Member> members = List.of();
+        List<DemoHttpClient.Member> members = List.of();
         for (Sidecar voter : cast.voters()) {
-            List<AgentApi.Member> seen = voter.isAgentRunning() ? api.members(voter.clientPort()) : null;
+            List<DemoHttpClient.Member> seen = voter.isAgentRunning() ? api.members(voter.clientPort()) : null;
             if (seen != null) {
                 members = seen;
                 break;
             }
         }
         for (Sidecar sidecar : cast.all()) {
-            AgentApi.Member member = members.stream()
+            DemoHttpClient.Member member = members.stream()
                     .filter(m -> m.name().equals(sidecar.agentName()))
                     .findFirst()
                     .orElse(null);
@@ -63,14 +63,15 @@ final class StatusTable {
 
     private void addInstances(
             List<String> lines, @Nullable JsonObject statsWithoutRetries, @Nullable JsonObject statsWithRetries) {
-        Map<String, AgentApi.Registration> registrations = null;
+        Map<String, DemoHttpClient.Registration> registrations = null;
         for (Sidecar sidecar : cast.all()) {
             if (registrations == null && sidecar.isAgentRunning()) {
                 registrations = api.registrations(sidecar.clientPort(), DemoCluster.SERVICES);
             }
         }
         for (Sidecar sidecar : cast.all()) {
-            AgentApi.Registration registration = registrations == null ? null : registrations.get(sidecar.instance());
+            DemoHttpClient.Registration registration =
+                    registrations == null ? null : registrations.get(sidecar.instance());
             Double left = sidecar.isAgentRunning() ? api.ttlRemainingSeconds(sidecar.clientPort()) : null;
             lines.add(row(
                     sidecar.instance(),

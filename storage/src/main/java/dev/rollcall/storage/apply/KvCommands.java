@@ -8,7 +8,7 @@ import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.PutResponse;
 import dev.rollcall.storage.lease.LeaseTable;
-import dev.rollcall.storage.mvcc.KeyRange;
+import dev.rollcall.storage.mvcc.KeyInterval;
 import dev.rollcall.storage.mvcc.KvWriter;
 import java.util.List;
 
@@ -98,7 +98,7 @@ final class KvCommands {
         return response.setDeleted(keys.size());
     }
 
-    private static KeyRange range(DeleteRangeRequest request) {
-        return KeyRange.of(request.getKey(), request.getRangeEnd());
+    private static KeyInterval range(DeleteRangeRequest request) {
+        return KeyInterval.of(request.getKey(), request.getRangeEnd());
     }
 }

@@ -3,7 +3,7 @@ package dev.rollcall.storage.apply;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
-import dev.rollcall.storage.mvcc.KeyRange;
+import dev.rollcall.storage.mvcc.KeyInterval;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -109,7 +109,7 @@ final class TxnOverlap {
             switch (op.getRequestCase()) {
                 case REQUEST_PUT -> all.put(op.getRequestPut().getKey().toByteArray());
                 case REQUEST_DELETE_RANGE -> {
-                    KeyRange range = KeyRange.of(
+                    KeyInterval range = KeyInterval.of(
                             op.getRequestDeleteRange().getKey(),
                             op.getRequestDeleteRange().getRangeEnd());
                     if (!range.isEmpty()) {

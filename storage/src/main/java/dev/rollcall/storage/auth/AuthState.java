@@ -5,7 +5,7 @@ import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.Permission;
 import dev.rollcall.storage.api.Role;
 import dev.rollcall.storage.api.User;
-import dev.rollcall.storage.mvcc.KeyRange;
+import dev.rollcall.storage.mvcc.KeyInterval;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -103,14 +103,14 @@ public final class AuthState {
     }
 
     /** Checks that the user may read all keys of the range. */
-    public void checkRead(Principal principal, KeyRange range) {
+    public void checkRead(Principal principal, KeyInterval range) {
         if (enabled && !isRoot(principal) && !permissions(principal).read.covers(range)) {
             throw EtcdError.PERMISSION_DENIED.exception();
         }
     }
 
     /** Checks that the user may write all keys of the range. */
-    public void checkWrite(Principal principal, KeyRange range) {
+    public void checkWrite(Principal principal, KeyInterval range) {
         if (enabled && !isRoot(principal) && !permissions(principal).write.covers(range)) {
             throw EtcdError.PERMISSION_DENIED.exception();
         }
@@ -148,13 +148,13 @@ public final class AuthState {
     }
 
     private Permissions merge(String name) {
-        List<KeyRange> read = new ArrayList<>();
-        List<KeyRange> write = new ArrayList<>();
+        List<KeyInterval> read = new ArrayList<>();
+        List<KeyInterval> write = new ArrayList<>();
         User user = users.get(name);
         for (String granted : user == null ? List.<String>of() : user.getRolesList()) {
             Role role = roles.get(granted);
             for (Permission permission : role == null ? List.<Permission>of() : role.getKeyPermissionList()) {
-                KeyRange range = KeyRange.of(permission.getKey(), permission.getRangeEnd());
+                KeyInterval range = KeyInterval.of(permission.getKey(), permission.getRangeEnd());
                 Permission.Type type = permission.getPermType();
                 if (type == Permission.Type.READ || type == Permission.Type.READWRITE) {
                     read.add(range);
@@ -194,6 +194,6 @@ public final class AuthState {
     /** Whether a permission for this range can be granted: a key, and an end that is absent, open or after the key. */
     public static boolean isValidPermission(ByteString key, ByteString rangeEnd) {
         return !key.isEmpty()
-                && (rangeEnd.isEmpty() || !KeyRange.of(key, rangeEnd).isEmpty());
+                && (rangeEnd.isEmpty() || !KeyInterval.of(key, rangeEnd).isEmpty());
     }
 }

@@ -1,6 +1,6 @@
 package dev.rollcall.storage.auth;
 
-import dev.rollcall.storage.mvcc.KeyRange;
+import dev.rollcall.storage.mvcc.KeyInterval;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -15,13 +15,13 @@ final class KeyRanges {
     private static final byte[] FIRST_KEY = {};
 
     /** Disjoint ranges by their start. Adjacent ranges are merged. */
-    private final TreeMap<byte[], KeyRange> merged = new TreeMap<>(Arrays::compareUnsigned);
+    private final TreeMap<byte[], KeyInterval> merged = new TreeMap<>(Arrays::compareUnsigned);
 
-    KeyRanges(List<KeyRange> ranges) {
-        List<KeyRange> sorted = new ArrayList<>(ranges);
-        sorted.sort(Comparator.comparing(KeyRange::from, Arrays::compareUnsigned));
-        for (KeyRange range : sorted) {
-            Map.Entry<byte[], KeyRange> last = merged.lastEntry();
+    KeyRanges(List<KeyInterval> ranges) {
+        List<KeyInterval> sorted = new ArrayList<>(ranges);
+        sorted.sort(Comparator.comparing(KeyInterval::from, Arrays::compareUnsigned));
+        for (KeyInterval range : sorted) {
+            Map.Entry<byte[], KeyInterval> last = merged.lastEntry();
             if (last == null || isBefore(last.getValue(), range)) {
                 merged.put(range.from(), range);
             } else if (compareEnds(range.to(), last.getValue().to()) > 0) {
@@ -31,7 +31,7 @@ final class KeyRanges {
     }
 
     /** Whether there are keys between the ranges that belong to neither. */
-    private static boolean isBefore(KeyRange range, KeyRange next) {
+    private static boolean isBefore(KeyInterval range, KeyInterval next) {
         byte[] end = range.to();
         return end != null && Arrays.compareUnsigned(end, next.from()) < 0;
     }
@@ -44,8 +44,8 @@ final class KeyRanges {
     }
 
     /** Whether every key of the range is covered. As in etcd, a reversed range has to lie between the ends of one that is covered. */
-    boolean covers(KeyRange range) {
-        Map.Entry<byte[], KeyRange> candidate = merged.floorEntry(range.from());
+    boolean covers(KeyInterval range) {
+        Map.Entry<byte[], KeyInterval> candidate = merged.floorEntry(range.from());
         return candidate != null
                 && candidate.getValue().contains(range.from())
                 && compareEnds(range.to(), candidate.getKey()) > 0
@@ -56,7 +56,7 @@ final class KeyRanges {
     boolean covers(NavigableSet<byte[]> keys) {
         byte[] key = keys.ceiling(FIRST_KEY);
         while (key != null) {
-            Map.Entry<byte[], KeyRange> candidate = merged.floorEntry(key);
+            Map.Entry<byte[], KeyInterval> candidate = merged.floorEntry(key);
             if (candidate == null || !candidate.getValue().contains(key)) {
                 return false;
             }

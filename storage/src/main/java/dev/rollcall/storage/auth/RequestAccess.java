@@ -8,7 +8,7 @@ import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.lease.LeaseTable;
-import dev.rollcall.storage.mvcc.KeyRange;
+import dev.rollcall.storage.mvcc.KeyInterval;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.function.BiConsumer;
@@ -23,7 +23,7 @@ import java.util.function.BiConsumer;
 public record RequestAccess(AuthState state, Principal principal, LeaseTable leases) {
     public void check(RangeRequest request) {
         if (state.enabled()) {
-            state.checkRead(principal, KeyRange.of(request.getKey(), request.getRangeEnd()));
+            state.checkRead(principal, KeyInterval.of(request.getKey(), request.getRangeEnd()));
         }
     }
 
@@ -31,7 +31,7 @@ public record RequestAccess(AuthState state, Principal principal, LeaseTable lea
         if (!state.enabled()) {
             return;
         }
-        KeyRange key = KeyRange.of(request.getKey(), ByteString.EMPTY);
+        KeyInterval key = KeyInterval.of(request.getKey(), ByteString.EMPTY);
         state.checkWrite(principal, key);
         checkLeaseWrite(request.getLease());
         if (request.getPrevKv()) {
@@ -43,7 +43,7 @@ public record RequestAccess(AuthState state, Principal principal, LeaseTable lea
         if (!state.enabled()) {
             return;
         }
-        KeyRange range = KeyRange.of(request.getKey(), request.getRangeEnd());
+        KeyInterval range = KeyInterval.of(request.getKey(), request.getRangeEnd());
         state.checkWrite(principal, range);
         if (request.getPrevKv()) {
             state.checkRead(principal, range);
@@ -56,7 +56,7 @@ public record RequestAccess(AuthState state, Principal principal, LeaseTable lea
             return;
         }
         for (Compare compare : request.getCompareList()) {
-            state.checkRead(principal, KeyRange.of(compare.getKey(), compare.getRangeEnd()));
+            state.checkRead(principal, KeyInterval.of(compare.getKey(), compare.getRangeEnd()));
         }
         check(request.getSuccessList());
         check(request.getFailureList());

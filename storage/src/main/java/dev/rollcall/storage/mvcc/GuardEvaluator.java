@@ -16,7 +16,7 @@ final class GuardEvaluator {
     /** Whether the guard holds at this revision. A guard on a value may block on disk reads. */
     static boolean holds(KvContent store, Compare compare, long pinned) {
         boolean met = false;
-        for (KeyHistory history : store.index.in(KeyRange.of(compare.getKey(), compare.getRangeEnd()))) {
+        for (KeyHistory history : store.index.in(KeyInterval.of(compare.getKey(), compare.getRangeEnd()))) {
             Revision revision = history.at(pinned);
             if (revision != null && !revision.tombstone()) {
                 met = true;

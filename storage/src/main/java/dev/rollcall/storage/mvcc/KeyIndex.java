@@ -35,7 +35,7 @@ final class KeyIndex {
     }
 
     /** Histories of the keys in a range, in order. The iteration includes every key that exists throughout. */
-    Iterable<KeyHistory> in(KeyRange range) {
+    Iterable<KeyHistory> in(KeyInterval range) {
         if (range.isEmpty()) {
             return List.of();
         }

@@ -199,7 +199,7 @@ public final class KvStore {
 
     private static boolean isLight(KvContent content, List<Compare> compares, LightReadLimit light) {
         for (Compare compare : compares) {
-            for (KeyHistory history : content.index.in(KeyRange.of(compare.getKey(), compare.getRangeEnd()))) {
+            for (KeyHistory history : content.index.in(KeyInterval.of(compare.getKey(), compare.getRangeEnd()))) {
                 Revision newest = history.newest();
                 boolean inMemory = newest == null || content.values.getIfPresent(newest) != null;
                 if (!light.tryAddKey() || !inMemory) {

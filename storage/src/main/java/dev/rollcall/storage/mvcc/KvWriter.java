@@ -131,7 +131,7 @@ public final class KvWriter {
     }
 
     /** Existing keys in a range, in order, at most {@code limit}. */
-    public List<byte[]> keys(KeyRange range, int limit) {
+    public List<byte[]> keys(KeyInterval range, int limit) {
         List<byte[]> found = new ArrayList<>();
         for (KeyHistory history : store.current().index.in(range)) {
             Revision newest = history.newest();

@@ -78,7 +78,7 @@ final class RangeQuery {
         long limit = collectLimit();
         long count = 0;
         long matched = 0;
-        for (KeyHistory history : store.index.in(KeyRange.of(request.getKey(), request.getRangeEnd()))) {
+        for (KeyHistory history : store.index.in(KeyInterval.of(request.getKey(), request.getRangeEnd()))) {
             if (light != null && !light.tryAddKey()) {
                 heavy = true;
                 return 0;

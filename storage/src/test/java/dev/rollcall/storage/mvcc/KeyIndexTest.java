@@ -162,8 +162,8 @@ class KeyIndexTest {
         return Integer.toString(random.nextInt(keys)).getBytes(UTF_8);
     }
 
-    private static KeyRange range(byte[] from, byte[] to) {
-        return KeyRange.of(ByteString.copyFrom(from), ByteString.copyFrom(to));
+    private static KeyInterval range(byte[] from, byte[] to) {
+        return KeyInterval.of(ByteString.copyFrom(from), ByteString.copyFrom(to));
     }
 
     private static List<KeyHistory> list(Iterable<KeyHistory> histories) {

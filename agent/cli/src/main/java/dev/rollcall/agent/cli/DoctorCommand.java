@@ -1,7 +1,7 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.cli.doctor.AgentApi;
-import dev.rollcall.agent.cli.doctor.Check;
+import dev.rollcall.agent.cli.doctor.CheckOutcome;
 import dev.rollcall.agent.cli.doctor.Diagnosis;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -24,7 +24,7 @@ final class DoctorCommand extends RemoteCommand {
 
     @Override
     public Integer call() {
-        List<Check> checks = examine();
+        List<CheckOutcome> checks = examine();
         if (json()) {
             out().println(encode(checks).encode());
         } else {
@@ -33,10 +33,10 @@ final class DoctorCommand extends RemoteCommand {
         return checks.stream().allMatch(check -> check.findings().isEmpty()) ? 0 : 1;
     }
 
-    private List<Check> examine() {
+    private List<CheckOutcome> examine() {
         AgentApi api = new AgentHttp(endpoints(), tls()).api(null);
-        List<Check> checks = Diagnosis.of(api, endpoints()).checks();
-        if (checks.stream().noneMatch(Check::mayBeTransient)) {
+        List<CheckOutcome> checks = Diagnosis.of(api, endpoints()).checks();
+        if (checks.stream().noneMatch(CheckOutcome::mayBeTransient)) {
             return checks;
         }
         try {
@@ -48,10 +48,10 @@ final class DoctorCommand extends RemoteCommand {
         return Diagnosis.of(api, endpoints()).checks();
     }
 
-    static void print(List<Check> checks, PrintWriter out) {
+    static void print(List<CheckOutcome> checks, PrintWriter out) {
         Table table = new Table("CHECK", "RESULT", "DETAILS");
         int problems = 0;
-        for (Check check : checks) {
+        for (CheckOutcome check : checks) {
             int found = check.findings().size();
             problems += found;
             table.row(
@@ -60,8 +60,8 @@ final class DoctorCommand extends RemoteCommand {
                     found > 0 ? "see below" : check.summary());
         }
         table.print(out);
-        for (Check check : checks) {
-            for (Check.Finding finding : check.findings()) {
+        for (CheckOutcome check : checks) {
+            for (CheckOutcome.Finding finding : check.findings()) {
                 out.println();
                 out.println(Table.plain(check.name() + ": " + finding.problem()));
                 out.println(Table.plain("  -> " + finding.action()));
@@ -71,9 +71,9 @@ final class DoctorCommand extends RemoteCommand {
         out.println(problems == 0 ? "no problems" : problems == 1 ? "1 problem" : problems + " problems");
     }
 
-    private static JsonArray encode(List<Check> checks) {
+    private static JsonArray encode(List<CheckOutcome> checks) {
         JsonArray all = new JsonArray();
-        for (Check check : checks) {
+        for (CheckOutcome check : checks) {
             JsonArray findings = new JsonArray();
             check.findings()
                     .forEach(finding -> findings.add(

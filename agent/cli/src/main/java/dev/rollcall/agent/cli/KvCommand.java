@@ -32,7 +32,7 @@ final class KvCommand {
             footer = {"", "Example: rollcall kv get config/limit"})
     static final class Get extends RemoteCommand {
         @Mixin
-        private KeyRange range = new KeyRange();
+        private KeyOptions range = new KeyOptions();
 
         @Option(names = "--rev", paramLabel = "N", description = "revision to read (default: latest)")
         private long revision;
@@ -145,7 +145,7 @@ final class KvCommand {
             footer = {"", "Example: rollcall kv del --prefix config/"})
     static final class Del extends RemoteCommand {
         @Mixin
-        private KeyRange range = new KeyRange();
+        private KeyOptions range = new KeyOptions();
 
         @Override
         public Integer call() {

@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
         footer = {"", "Example: rollcall kv watch --prefix rollcall/endpoints/orders/"})
 final class KvWatchCommand extends RemoteCommand {
     @Mixin
-    private KeyRange range = new KeyRange();
+    private KeyOptions range = new KeyOptions();
 
     @Option(names = "--rev", paramLabel = "N", description = "first revision (default: the next one)")
     private long revision;

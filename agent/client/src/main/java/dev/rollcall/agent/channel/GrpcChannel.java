@@ -92,19 +92,19 @@ public final class GrpcChannel {
     }
 
     /** Makes a unary call. The request may be reused after this method returns. */
-    public void unary(String path, byte[] request, CallListener listener) {
+    public void unary(String path, byte[] request, ResponseListener listener) {
         Stream stream = open(path, listener);
         stream.last = true;
         stream.send(request);
     }
 
     /** Opens a stream. If the connection is closed, the listener is told after this method has returned. */
-    public Stream open(String path, CallListener listener) {
+    public Stream open(String path, ResponseListener listener) {
         return open(requestHeaders.computeIfAbsent(path, key -> headers(authority, key)), listener);
     }
 
     /** The same with any request headers. */
-    public Stream open(Http2Headers headers, CallListener listener) {
+    public Stream open(Http2Headers headers, ResponseListener listener) {
         lastStreamId += 2;
         Stream stream = new Stream(lastStreamId, listener);
         streams.put(stream.id, stream);
@@ -135,7 +135,7 @@ public final class GrpcChannel {
     /** A call in progress. */
     public final class Stream {
         private final int id;
-        private final CallListener listener;
+        private final ResponseListener listener;
         private long window = initialStreamWindow;
         private int unacknowledged;
         private ByteBuf unsent = Unpooled.EMPTY_BUFFER;
@@ -143,7 +143,7 @@ public final class GrpcChannel {
         private boolean last;
         private @Nullable CompletableFuture<Boolean> written;
 
-        private Stream(int id, CallListener listener) {
+        private Stream(int id, ResponseListener listener) {
             this.id = id;
             this.listener = listener;
         }

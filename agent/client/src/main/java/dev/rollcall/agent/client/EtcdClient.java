@@ -45,7 +45,7 @@ public final class EtcdClient {
     private final Supplier<Future<Void>> connections;
     private final Random random = new Random();
     private final SharedKeepAlive keepAlive;
-    private final Set<WatchStream> streams = new HashSet<>();
+    private final Set<ClientWatchStream> streams = new HashSet<>();
 
     /**
      * All pairs with a prefix.
@@ -181,9 +181,9 @@ public final class EtcdClient {
      * @return cancels the watch
      */
     public Runnable watchOnce(String prefix, long fromRevision, WatchListener listener) {
-        WatchStream stream = new WatchStream(listener, fromRevision);
+        ClientWatchStream stream = new ClientWatchStream(listener, fromRevision);
         context.runOnContext(v -> {
-            streams.removeIf(WatchStream::isEnded);
+            streams.removeIf(ClientWatchStream::isEnded);
             streams.add(stream);
             stream.begin(backend, KeyRange.prefix(prefix), REQUIRE_LEADER);
         });
@@ -197,7 +197,7 @@ public final class EtcdClient {
     public Future<Void> close() {
         return onLoop(() -> {
             keepAlive.close();
-            streams.forEach(WatchStream::close);
+            streams.forEach(ClientWatchStream::close);
             streams.clear();
             return connections.get();
         });

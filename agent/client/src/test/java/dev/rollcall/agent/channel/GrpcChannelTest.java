@@ -51,7 +51,7 @@ class GrpcChannelTest {
     private final EmbeddedChannel server = new EmbeddedChannel(codec);
     private final ChannelHandlerContext context = server.pipeline().context(codec);
 
-    private final CallListener listener = new CallListener() {
+    private final ResponseListener listener = new ResponseListener() {
         @Override
         public void onMessage(ByteBuf message) {
             responses.add(message.toString(StandardCharsets.US_ASCII));
@@ -204,7 +204,7 @@ class GrpcChannelTest {
     void callsOfTheListenerCanStartTheNextCall() {
         exchange();
         channel.open(WATCH, listener);
-        channel.unary(PUT, new byte[1], new CallListener() {
+        channel.unary(PUT, new byte[1], new ResponseListener() {
             @Override
             public void onMessage(ByteBuf message) {}
 

@@ -53,13 +53,13 @@ final class CallFrames extends Http2FrameAdapter {
         }
         Http2Headers refusal = RequestHeaders.refusal(headers);
         if (refusal == null && !limiter.acceptsCall()) {
-            refusal = ResponseHeaders.trailers(service.overloaded(), true);
+            refusal = GrpcHeaders.trailers(service.overloaded(), true);
         }
         if (refusal != null) {
             connection.writeHeaders(stream, refusal, true);
             return;
         }
-        MessageReader reader = new MessageReader(
+        MessageDeframer reader = new MessageDeframer(
                 service.maxMessageBytes(), limiter.streamWindowBytes(), RequestHeaders.encoding(headers));
         connection.open(stream, reader, RequestHeaders.timeoutMs(headers)).start(service.handler(), headers);
     }

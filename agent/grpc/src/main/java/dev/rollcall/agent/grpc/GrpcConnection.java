@@ -340,7 +340,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
         return stream.getProperty(callKey);
     }
 
-    ServerCall open(Http2Stream stream, MessageReader reader, long timeoutMs) {
+    ServerCall open(Http2Stream stream, MessageDeframer reader, long timeoutMs) {
         ServerCall call = new ServerCall(this, stream, reader, timeoutMs);
         stream.setProperty(callKey, call);
         limiter.callOpened();
@@ -483,7 +483,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
 
     void writeHeaders(Http2Stream stream, Http2Headers headers, boolean last) {
         responded = true;
-        ByteBuf frame = canSendEncodedHeaders(stream) ? ResponseHeaders.encoded(headers, stream.id()) : null;
+        ByteBuf frame = canSendEncodedHeaders(stream) ? GrpcHeaders.encoded(headers, stream.id()) : null;
         if (frame == null) {
             var unused = encoder()
                     .writeHeaders(

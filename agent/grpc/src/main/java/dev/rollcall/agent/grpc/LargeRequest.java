@@ -29,7 +29,7 @@ final class LargeRequest {
     private final GrpcConnection connection;
     private final ServerCall call;
     private final Http2Stream stream;
-    private final MessageReader reader;
+    private final MessageDeframer reader;
     private final Http2LocalFlowController flow;
     private final LargeRequestQueue queue;
     private final LargeRequestQueue.Reservation reservation;
@@ -40,7 +40,7 @@ final class LargeRequest {
     private long timer = -1;
 
     /** @param reader has read the length of the message */
-    LargeRequest(GrpcConnection connection, ServerCall call, Http2Stream stream, MessageReader reader) {
+    LargeRequest(GrpcConnection connection, ServerCall call, Http2Stream stream, MessageDeframer reader) {
         this.connection = connection;
         this.call = call;
         this.stream = stream;

@@ -26,18 +26,18 @@ final class RequestHeaders {
     /** The response that refuses this request; null if it is a valid call. */
     static @Nullable Http2Headers refusal(Http2Headers headers) {
         if (!isGrpc(headers)) {
-            return ResponseHeaders.http(UNSUPPORTED_MEDIA_TYPE);
+            return GrpcHeaders.http(UNSUPPORTED_MEDIA_TYPE);
         }
         if (!AsciiString.contentEquals(POST, headers.method())) {
-            return ResponseHeaders.http(METHOD_NOT_ALLOWED);
+            return GrpcHeaders.http(METHOD_NOT_ALLOWED);
         }
         CharSequence path = headers.path();
         if (path == null || path.length() == 0 || AsciiString.of(path).lastIndexOf("/") <= 0) {
-            return ResponseHeaders.http(NOT_FOUND);
+            return GrpcHeaders.http(NOT_FOUND);
         }
         String encoding = encoding(headers);
-        if (encoding != null && !MessageReader.isSupported(encoding)) {
-            return ResponseHeaders.trailers(
+        if (encoding != null && !MessageDeframer.isSupported(encoding)) {
+            return GrpcHeaders.trailers(
                     new GrpcStatus(
                             GrpcStatus.UNIMPLEMENTED,
                             "grpc: Decompressor is not installed for grpc-encoding \"" + encoding + "\""),
@@ -45,7 +45,7 @@ final class RequestHeaders {
         }
         CharSequence timeout = headers.get(TIMEOUT);
         return timeout != null && GrpcTimeout.parseMs(timeout) < 0
-                ? ResponseHeaders.trailers(GrpcTimeout.refusal(timeout), true)
+                ? GrpcHeaders.trailers(GrpcTimeout.refusal(timeout), true)
                 : null;
     }
 

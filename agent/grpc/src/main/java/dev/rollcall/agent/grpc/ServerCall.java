@@ -30,7 +30,7 @@ public final class ServerCall {
 
     private final GrpcConnection connection;
     private final Http2Stream stream;
-    private final MessageReader reader;
+    private final MessageDeframer reader;
     private final long timeoutMs;
     private CallListener listener = IGNORE;
     private @Nullable Runnable onWritable;
@@ -48,7 +48,7 @@ public final class ServerCall {
     /** Of a call that has ended. */
     private @Nullable GrpcStatus status;
 
-    ServerCall(GrpcConnection connection, Http2Stream stream, MessageReader reader, long timeoutMs) {
+    ServerCall(GrpcConnection connection, Http2Stream stream, MessageDeframer reader, long timeoutMs) {
         this.connection = connection;
         this.stream = stream;
         this.reader = reader;
@@ -114,7 +114,7 @@ public final class ServerCall {
             if (halfClosed) {
                 releaseLargeRequest();
             }
-            connection.writeHeaders(stream, ResponseHeaders.INITIAL, false);
+            connection.writeHeaders(stream, GrpcHeaders.INITIAL, false);
         }
         connection.write(this, stream, message);
     }
@@ -123,7 +123,7 @@ public final class ServerCall {
     public void close(GrpcStatus with) {
         if (!isClosed()) {
             status = with;
-            connection.writeHeaders(stream, ResponseHeaders.trailers(with, !headersSent), true);
+            connection.writeHeaders(stream, GrpcHeaders.trailers(with, !headersSent), true);
             finish(with);
         }
     }
@@ -264,14 +264,14 @@ public final class ServerCall {
     }
 
     private interface Task {
-        void run() throws MessageReader.RefusedMessage;
+        void run() throws MessageDeframer.RefusedMessage;
     }
 
     /** An exception ends this call, and not the connection. */
     private void guard(Task task) {
         try {
             task.run();
-        } catch (MessageReader.RefusedMessage e) {
+        } catch (MessageDeframer.RefusedMessage e) {
             close(e.status());
         } catch (RuntimeException e) {
             log.error("a call of {} failed", remoteAddress(), e);

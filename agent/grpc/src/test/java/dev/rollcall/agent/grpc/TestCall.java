@@ -1,7 +1,7 @@
 package dev.rollcall.agent.grpc;
 
-import dev.rollcall.agent.channel.CallListener;
 import dev.rollcall.agent.channel.GrpcChannel;
+import dev.rollcall.agent.channel.ResponseListener;
 import dev.rollcall.registry.fixture.Await;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** A call on a {@link GrpcChannel} that the test thread controls. Collects the response. */
-final class TestCall implements CallListener {
+final class TestCall implements ResponseListener {
     private final GrpcChannel channel;
     private final GrpcChannel.Stream stream;
     private final Promise<Http2Headers> headers = Promise.promise();

@@ -2,9 +2,9 @@ package dev.rollcall.agent.process;
 
 import com.google.protobuf.MessageLite;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.channel.CallListener;
 import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.channel.GrpcClient;
+import dev.rollcall.agent.channel.ResponseListener;
 import dev.rollcall.agent.client.Endpoint;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http2.Http2Headers;
@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** Clients that behave as no gRPC library does: they never read responses, never complete requests, or open too many streams. */
-final class MisbehavingClients implements AutoCloseable, CallListener {
+final class MisbehavingClients implements AutoCloseable, ResponseListener {
     private final GrpcClient client = new GrpcClient(1);
     private final AtomicInteger closed = new AtomicInteger();
     private final Endpoint endpoint;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.bench.compare;
 
-import dev.rollcall.agent.bench.load.Progress;
 import dev.rollcall.agent.bench.load.ProgressBar;
+import dev.rollcall.agent.bench.load.ProgressListener;
 import dev.rollcall.agent.channel.GrpcClient;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -25,7 +25,7 @@ record BenchmarkContext(
         log.println(String.format(Locale.ROOT, format, values));
     }
 
-    Progress progress(String unit) {
+    ProgressListener progress(String unit) {
         return ProgressBar.of(log, unit);
     }
 

@@ -2,8 +2,8 @@ package dev.rollcall.agent.bench.compare;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.channel.CallListener;
 import dev.rollcall.agent.channel.GrpcChannel;
+import dev.rollcall.agent.channel.ResponseListener;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.StatusResponse;
@@ -128,7 +128,7 @@ final class FailoverBenchmark implements Benchmark {
 
     private static void put(GrpcChannel channel, BlockingQueue<long[]> acknowledged) {
         long startNanos = System.nanoTime();
-        channel.unary(EtcdMethod.PUT.path(), PUT, new CallListener() {
+        channel.unary(EtcdMethod.PUT.path(), PUT, new ResponseListener() {
             @Override
             public void onMessage(ByteBuf message) {
                 // Only success counts.

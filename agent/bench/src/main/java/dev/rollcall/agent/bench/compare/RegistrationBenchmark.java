@@ -2,7 +2,7 @@ package dev.rollcall.agent.bench.compare;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.bench.load.Calls;
-import dev.rollcall.agent.bench.load.Watch;
+import dev.rollcall.agent.bench.load.WatchCall;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.cli.CommandException;
@@ -126,7 +126,8 @@ final class RegistrationBenchmark implements Benchmark {
             throws InterruptedException {
         ByteString key = ByteString.copyFromUtf8(InstanceRecords.key(service, ID));
         CompletableFuture<Long> seenNanos = new CompletableFuture<>();
-        try (Watch watch = new Watch(watcher, key, ByteString.EMPTY, event -> seenNanos.complete(System.nanoTime()))) {
+        try (WatchCall watch =
+                new WatchCall(watcher, key, ByteString.EMPTY, event -> seenNanos.complete(System.nanoTime()))) {
             watch.awaitCreated();
             PutRequest.Builder put = record(service);
             long startNanos = System.nanoTime();

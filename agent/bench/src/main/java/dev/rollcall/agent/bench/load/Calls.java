@@ -4,8 +4,8 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.channel.CallListener;
 import dev.rollcall.agent.channel.GrpcChannel;
+import dev.rollcall.agent.channel.ResponseListener;
 import dev.rollcall.agent.cli.CommandException;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ public final class Calls {
             GrpcChannel channel, EtcdMethod method, Message request, Parser<T> parser) {
         CompletableFuture<T> response = new CompletableFuture<>();
         byte[] bytes = request.toByteArray();
-        CallListener listener = new CallListener() {
+        ResponseListener listener = new ResponseListener() {
             @Override
             public void onMessage(ByteBuf message) {
                 try {

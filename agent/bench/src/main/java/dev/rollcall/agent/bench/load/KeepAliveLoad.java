@@ -26,7 +26,7 @@ public final class KeepAliveLoad implements Load {
                         .thenApply(LeaseGrantResponse::getID));
         return new Prepared() {
             @Override
-            public LoadResult run(Progress progress) throws InterruptedException {
+            public LoadResult run(ProgressListener progress) throws InterruptedException {
                 LoadRun run = new LoadRun(options.clients(), options.total(), options.ratePerSecond());
                 for (int i = 0; i < options.clients(); i++) {
                     new Client(run, connections.channel(i), leases.get(i)).start();

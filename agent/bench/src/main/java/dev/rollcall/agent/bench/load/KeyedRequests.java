@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Requests that differ only in their keys. A request is encoded once; later ones overwrite the keys in it. A key is the letter
  * {@code b} and a number with leading zeros.
  */
-final class KeyedRequests implements Requests {
+final class KeyedRequests implements RequestGenerator {
     private static final long NEVER_REACHED = 1L << 40;
 
     private final EtcdMethod method;
@@ -58,17 +58,17 @@ final class KeyedRequests implements Requests {
     }
 
     /** Puts of random keys. */
-    static Requests puts(LoadOptions options, int client) {
+    static RequestGenerator puts(LoadOptions options, int client) {
         return new KeyedRequests(EtcdMethod.PUT, key -> put(options, key), options, 0, random(options, client));
     }
 
     /** Puts of all keys in order. */
-    static Requests allKeys(LoadOptions options) {
+    static RequestGenerator allKeys(LoadOptions options) {
         return new KeyedRequests(EtcdMethod.PUT, key -> put(options, key), options, 0, null);
     }
 
     /** Ranges of one random key each. A response without a value is an error. */
-    static Requests ranges(LoadOptions options, int client, boolean serializable) {
+    static RequestGenerator ranges(LoadOptions options, int client, boolean serializable) {
         RangeRequest.Builder range = RangeRequest.newBuilder().setSerializable(serializable);
         return new KeyedRequests(
                 EtcdMethod.RANGE,
@@ -79,7 +79,7 @@ final class KeyedRequests implements Requests {
     }
 
     /** Transactions with a comparison that is always true, and {@code puts} puts. */
-    static Requests txns(LoadOptions options, int client, int puts) {
+    static RequestGenerator txns(LoadOptions options, int client, int puts) {
         if (puts > options.keySpace()) {
             throw new CommandException(
                     "transactions of " + puts + " puts need as many keys, not " + options.keySpace());
@@ -88,12 +88,12 @@ final class KeyedRequests implements Requests {
     }
 
     /** Ranges, and puts for the rest of the percentage, in random order. */
-    static Requests mixed(LoadOptions options, int client, int readPercent, boolean serializable) {
-        Requests reads = ranges(options, client, serializable);
-        Requests writes = puts(options, client);
+    static RequestGenerator mixed(LoadOptions options, int client, int readPercent, boolean serializable) {
+        RequestGenerator reads = ranges(options, client, serializable);
+        RequestGenerator writes = puts(options, client);
         SplittableRandom random = new SplittableRandom(~options.seed() + client);
-        return new Requests() {
-            private Requests last = reads;
+        return new RequestGenerator() {
+            private RequestGenerator last = reads;
 
             @Override
             public EtcdMethod method() {

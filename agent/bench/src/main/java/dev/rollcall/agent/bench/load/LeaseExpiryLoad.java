@@ -49,20 +49,21 @@ public final class LeaseExpiryLoad {
     }
 
     /** Runs the load. The progress counts granted leases first, then deleted keys. */
-    public Result run(Progress progress) throws InterruptedException {
+    public Result run(ProgressListener progress) throws InterruptedException {
         int leases = (int) options.total();
         grant(leases, progress);
         if (System.nanoTime() > firstExpiryNanos.get()) {
             throw new CommandException("leases expired before all were granted: the server is too slow for so many");
         }
         LoadRun deletions = new LoadRun(0, leases, 0);
-        try (Watch watch = new Watch(connections.channel(0), KEY, RANGE_END, event -> onEvent(event, deletions))) {
+        try (WatchCall watch =
+                new WatchCall(connections.channel(0), KEY, RANGE_END, event -> onEvent(event, deletions))) {
             watch.awaitCreated();
             TimeUnit.NANOSECONDS.sleep(Math.max(0, firstExpiryNanos.get() - System.nanoTime()));
             LoadRun puts = new UnaryLoad(KeyedRequests::puts).start(connections, options, Long.MAX_VALUE);
             deletions.await(leases, progress);
             puts.stop();
-            puts.await(Progress.NONE);
+            puts.await(ProgressListener.NONE);
             if (deletions.completed() < leases) {
                 throw new CommandException(leases - deletions.completed() + " of " + leases
                         + " leases have not expired; none has expired for 30 s, or the watch has ended");
@@ -78,7 +79,7 @@ public final class LeaseExpiryLoad {
         }
     }
 
-    private void grant(int leases, Progress progress) throws InterruptedException {
+    private void grant(int leases, ProgressListener progress) throws InterruptedException {
         long expiryNanos = System.nanoTime() + (GRANT_S + leases / GRANTS_PER_S) * NANOS_PER_S;
         ByteString value = KeyedRequests.value(options.valueSizeBytes());
         var unused = Calls.all(leases, i -> {

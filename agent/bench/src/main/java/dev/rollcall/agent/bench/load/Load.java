@@ -8,7 +8,7 @@ public interface Load {
     /** A load that can start at once. */
     interface Prepared extends AutoCloseable {
         /** Runs the load, once. */
-        LoadResult run(Progress progress) throws InterruptedException;
+        LoadResult run(ProgressListener progress) throws InterruptedException;
 
         /** Removes leases and watches. Keys stay, as the next load may read them. */
         @Override

@@ -1,15 +1,15 @@
 package dev.rollcall.agent.bench.load;
 
-import dev.rollcall.agent.channel.CallListener;
 import dev.rollcall.agent.channel.GrpcChannel;
+import dev.rollcall.agent.channel.ResponseListener;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** A client with one operation in flight. The next one starts when that has completed; at a fixed rate, not before it is due. */
-abstract class LoadClient implements CallListener {
+abstract class LoadClient implements ResponseListener {
     final GrpcChannel channel;
     private final LoadRun run;
-    private final Recorder recorder;
+    private final LatencyRecorder recorder;
     private long startNanos;
 
     LoadClient(LoadRun run, GrpcChannel channel) {

@@ -24,7 +24,7 @@ final class LoadRun {
     private final AtomicInteger clients;
     private final AtomicLong taken = new AtomicLong();
     private final AtomicLong completed = new AtomicLong();
-    private final Map<EventLoop, Recorder> recorders = new ConcurrentHashMap<>();
+    private final Map<EventLoop, LatencyRecorder> recorders = new ConcurrentHashMap<>();
     private final long cpuAtStart = processCpuNanos();
     private final long startNanos = System.nanoTime();
     private volatile long total;
@@ -55,8 +55,8 @@ final class LoadRun {
         return nanosPerOperation == 0 ? System.nanoTime() : startNanos + (long) (number * nanosPerOperation);
     }
 
-    Recorder recorder(EventLoop eventLoop) {
-        return recorders.computeIfAbsent(eventLoop, key -> new Recorder());
+    LatencyRecorder recorder(EventLoop eventLoop) {
+        return recorders.computeIfAbsent(eventLoop, key -> new LatencyRecorder());
     }
 
     /** Counts an operation as complete. */
@@ -80,16 +80,16 @@ final class LoadRun {
     }
 
     /** Waits until all clients have finished, or until no operation has completed for 30 s. */
-    void await(Progress progress) throws InterruptedException {
+    void await(ProgressListener progress) throws InterruptedException {
         await(() -> clients.get() == 0, progress);
     }
 
     /** Waits until so many operations are complete, or until none has completed for 30 s. */
-    void await(long count, Progress progress) throws InterruptedException {
+    void await(long count, ProgressListener progress) throws InterruptedException {
         await(() -> completed.get() >= count, progress);
     }
 
-    private void await(BooleanSupplier finished, Progress progress) throws InterruptedException {
+    private void await(BooleanSupplier finished, ProgressListener progress) throws InterruptedException {
         long last = -1;
         long lastNanos = System.nanoTime();
         while (!finished.getAsBoolean()) {
@@ -112,7 +112,7 @@ final class LoadRun {
         Histogram latencies = new Histogram(3);
         Map<String, Long> errors = new HashMap<>();
         long lastNanos = startNanos;
-        for (Recorder recorder : recorders.values()) {
+        for (LatencyRecorder recorder : recorders.values()) {
             latencies.add(recorder.latencies());
             recorder.errors().forEach((error, count) -> errors.merge(error, count, Long::sum));
             lastNanos = Math.max(lastNanos, recorder.lastNanos());

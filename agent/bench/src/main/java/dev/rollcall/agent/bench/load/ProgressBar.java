@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.Locale;
 
 /** A progress bar on the last line of a terminal, erased when the load is complete. */
-public final class ProgressBar implements Progress {
+public final class ProgressBar implements ProgressListener {
     private static final int WIDTH = 40;
     private static final String ERASE_LINE = "\r\033[K";
 
@@ -20,8 +20,8 @@ public final class ProgressBar implements Progress {
         this.unit = unit;
     }
 
-    /** Returns a bar if standard error is a terminal, else {@link Progress#NONE}. */
-    public static Progress of(PrintWriter terminal, String unit) {
+    /** Returns a bar if standard error is a terminal, else {@link ProgressListener#NONE}. */
+    public static ProgressListener of(PrintWriter terminal, String unit) {
         return isTerminal() ? new ProgressBar(terminal, unit) : NONE;
     }
 

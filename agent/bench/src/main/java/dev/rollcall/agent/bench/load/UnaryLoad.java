@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Unary calls of many clients. */
 public final class UnaryLoad implements Load {
-    private final BiFunction<LoadOptions, Integer, Requests> requestsOfClient;
+    private final BiFunction<LoadOptions, Integer, RequestGenerator> requestsOfClient;
 
-    UnaryLoad(BiFunction<LoadOptions, Integer, Requests> requestsOfClient) {
+    UnaryLoad(BiFunction<LoadOptions, Integer, RequestGenerator> requestsOfClient) {
         this.requestsOfClient = requestsOfClient;
     }
 
@@ -42,7 +42,7 @@ public final class UnaryLoad implements Load {
     public Prepared prepare(ConnectionPool connections, LoadOptions options) {
         return new Prepared() {
             @Override
-            public LoadResult run(Progress progress) throws InterruptedException {
+            public LoadResult run(ProgressListener progress) throws InterruptedException {
                 LoadRun run = start(connections, options, options.total());
                 run.await(progress);
                 return run.result();
@@ -65,10 +65,10 @@ public final class UnaryLoad implements Load {
     }
 
     static final class Client extends LoadClient {
-        private final Requests requests;
+        private final RequestGenerator requests;
         private @Nullable String error;
 
-        Client(LoadRun run, GrpcChannel channel, Requests requests) {
+        Client(LoadRun run, GrpcChannel channel, RequestGenerator requests) {
             super(run, channel);
             this.requests = requests;
         }

@@ -23,7 +23,7 @@ public final class WatchLoad implements Load {
         byte[] key = new byte[options.keySizeBytes()];
         KeyedRequests.writeKey(0, key, 0, key.length);
         Watching watching = new Watching(connections, options, key);
-        for (Watch watch : watching.watches) {
+        for (WatchCall watch : watching.watches) {
             watch.awaitCreated();
         }
         return watching;
@@ -33,7 +33,7 @@ public final class WatchLoad implements Load {
         private final ConnectionPool connections;
         private final LoadOptions options;
         private final byte[] key;
-        private final List<Watch> watches = new ArrayList<>();
+        private final List<WatchCall> watches = new ArrayList<>();
         private volatile @Nullable LoadRun events;
 
         Watching(ConnectionPool connections, LoadOptions options, byte[] key) {
@@ -42,17 +42,18 @@ public final class WatchLoad implements Load {
             this.key = key;
             for (int i = 0; i < options.clients(); i++) {
                 GrpcChannel channel = connections.channel(i);
-                watches.add(new Watch(channel, ByteString.copyFrom(key), ByteString.EMPTY, new Watch.Listener() {
-                    @Override
-                    public void onEvent(Event event) {
-                        record(channel, startNanos(event), null);
-                    }
+                watches.add(new WatchCall(
+                        channel, ByteString.copyFrom(key), ByteString.EMPTY, new WatchCall.Listener() {
+                            @Override
+                            public void onEvent(Event event) {
+                                record(channel, startNanos(event), null);
+                            }
 
-                    @Override
-                    public void onEnd(String reason) {
-                        record(channel, 0, reason);
-                    }
-                }));
+                            @Override
+                            public void onEnd(String reason) {
+                                record(channel, 0, reason);
+                            }
+                        }));
             }
         }
 
@@ -65,7 +66,7 @@ public final class WatchLoad implements Load {
         }
 
         @Override
-        public LoadResult run(Progress progress) throws InterruptedException {
+        public LoadResult run(ProgressListener progress) throws InterruptedException {
             int watchers = watches.size();
             LoadRun received = new LoadRun(0, options.total() * watchers, 0);
             events = received;
@@ -83,7 +84,7 @@ public final class WatchLoad implements Load {
 
         @Override
         public void close() {
-            watches.forEach(Watch::close);
+            watches.forEach(WatchCall::close);
         }
     }
 
@@ -93,7 +94,7 @@ public final class WatchLoad implements Load {
     }
 
     /** Puts of one key whose values begin with their start time. */
-    private static final class StampedPuts implements Requests {
+    private static final class StampedPuts implements RequestGenerator {
         private final byte[] message;
         private final int valueOffset;
 

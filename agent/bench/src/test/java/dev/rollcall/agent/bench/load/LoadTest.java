@@ -26,7 +26,7 @@ class LoadTest {
 
     @Test
     void putsHaveTheConfiguredSizes() throws InvalidProtocolBufferException {
-        Requests puts = KeyedRequests.puts(OPTIONS, 0);
+        RequestGenerator puts = KeyedRequests.puts(OPTIONS, 0);
         Set<ByteString> keys = new HashSet<>();
         for (int i = 0; i < 500; i++) {
             PutRequest put = PutRequest.parseFrom(puts.next(i, 0));
@@ -41,16 +41,16 @@ class LoadTest {
 
     @Test
     void keysDependOnSeedAndClient() {
-        Requests one = KeyedRequests.ranges(OPTIONS, 3, true);
-        Requests two = KeyedRequests.ranges(OPTIONS, 3, true);
-        Requests otherClient = KeyedRequests.ranges(OPTIONS, 4, true);
+        RequestGenerator one = KeyedRequests.ranges(OPTIONS, 3, true);
+        RequestGenerator two = KeyedRequests.ranges(OPTIONS, 3, true);
+        RequestGenerator otherClient = KeyedRequests.ranges(OPTIONS, 4, true);
         List<String> first = keys(one);
         assertEquals(first, keys(two));
         assertNotEquals(first, keys(otherClient));
         assertNotEquals(first, keys(KeyedRequests.ranges(OPTIONS.withSeed(8), 3, true)));
     }
 
-    private static List<String> keys(Requests requests) {
+    private static List<String> keys(RequestGenerator requests) {
         List<String> keys = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
             try {
@@ -66,7 +66,7 @@ class LoadTest {
 
     @Test
     void allKeysPutsEachKeyOnce() throws InvalidProtocolBufferException {
-        Requests puts = KeyedRequests.allKeys(OPTIONS);
+        RequestGenerator puts = KeyedRequests.allKeys(OPTIONS);
         Set<ByteString> keys = new HashSet<>();
         for (int i = 0; i < OPTIONS.keySpace(); i++) {
             keys.add(PutRequest.parseFrom(puts.next(i, 0)).getKey());
@@ -77,7 +77,7 @@ class LoadTest {
     @Test
     void transactionsPutDifferentKeys() throws InvalidProtocolBufferException {
         LoadOptions tight = new LoadOptions(1, 1, 2, 0, 3, 0, 1);
-        Requests txns = KeyedRequests.txns(tight, 0, 3);
+        RequestGenerator txns = KeyedRequests.txns(tight, 0, 3);
         for (int i = 0; i < 50; i++) {
             TxnRequest txn = TxnRequest.parseFrom(txns.next(i, 0));
             assertEquals(1, txn.getCompareCount());
@@ -92,7 +92,7 @@ class LoadTest {
 
     @Test
     void rangesRequireAValue() {
-        Requests ranges = KeyedRequests.ranges(OPTIONS, 0, false);
+        RequestGenerator ranges = KeyedRequests.ranges(OPTIONS, 0, false);
         assertEquals("the key does not exist", ranges.check(28));
         assertNull(ranges.check(300));
     }
@@ -126,7 +126,7 @@ class LoadTest {
             run.recorder(loop).record(0, 2_000_000, null);
             run.recorder(loop).record(0, 4_000_000, null);
             run.leave();
-            run.await(Progress.NONE);
+            run.await(ProgressListener.NONE);
             LoadResult result = run.result();
             assertEquals(2, result.operations());
             assertEquals(Map.of("not sent: connection lost", 1L), result.errors());
@@ -150,7 +150,7 @@ class LoadTest {
 
     @Test
     void limitsTheNumberOfDifferentErrors() {
-        Recorder recorder = new Recorder();
+        LatencyRecorder recorder = new LatencyRecorder();
         for (int i = 0; i < 1_000; i++) {
             recorder.record(0, 0, "error " + i);
         }

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.cli.doctor;
 
-import dev.rollcall.agent.cli.doctor.Check.Finding;
+import dev.rollcall.agent.cli.doctor.CheckOutcome.Finding;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.net.HostAddress;
 import java.util.ArrayList;
@@ -18,9 +18,9 @@ final class AddressChecks {
     private AddressChecks() {}
 
     /** Addresses that other machines cannot use, wherever this command runs. */
-    static Check addresses(ClusterReport report) {
+    static CheckOutcome addresses(ClusterReport report) {
         if (report.members().isEmpty()) {
-            return Check.skipped("addresses", "no agent lists the members");
+            return CheckOutcome.skipped("addresses", "no agent lists the members");
         }
         List<Finding> findings = new ArrayList<>();
         for (ListedMember member : report.members()) {
@@ -35,7 +35,7 @@ final class AddressChecks {
         boolean local = report.members().stream()
                 .flatMap(member -> member.urls().stream())
                 .anyMatch(url -> HostAddress.isLoopback(host(url)));
-        return Check.of(
+        return CheckOutcome.of(
                 "addresses",
                 local ? "only this machine can use some of them" : "other machines can use all of them",
                 findings);
@@ -79,9 +79,9 @@ final class AddressChecks {
                         + "ADDRESS:PORT', and restart it with that address";
     }
 
-    static Check ports(ClusterReport report) {
+    static CheckOutcome ports(ClusterReport report) {
         if (report.members().isEmpty()) {
-            return Check.skipped("ports", "no agent lists the members");
+            return CheckOutcome.skipped("ports", "no agent lists the members");
         }
         List<Finding> findings = new ArrayList<>();
         for (ListedMember member : report.members()) {
@@ -95,7 +95,7 @@ final class AddressChecks {
                 findings.addAll(ports(report, member));
             }
         }
-        return Check.of("ports", "the client and peer ports of all members are open", findings);
+        return CheckOutcome.of("ports", "the client and peer ports of all members are open", findings);
     }
 
     private static List<Finding> ports(ClusterReport report, ListedMember member) {

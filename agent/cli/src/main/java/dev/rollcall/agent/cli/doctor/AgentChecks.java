@@ -1,7 +1,7 @@
 package dev.rollcall.agent.cli.doctor;
 
 import dev.rollcall.agent.cli.doctor.AgentReport.ClockOffset;
-import dev.rollcall.agent.cli.doctor.Check.Finding;
+import dev.rollcall.agent.cli.doctor.CheckOutcome.Finding;
 import dev.rollcall.agent.client.Endpoint;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -23,7 +23,7 @@ final class AgentChecks {
 
     private AgentChecks() {}
 
-    static Check agents(ClusterReport report) {
+    static CheckOutcome agents(ClusterReport report) {
         List<Finding> findings = new ArrayList<>();
         Set<String> ofMembers = report.members().stream()
                 .flatMap(member -> member.clientUrls().stream())
@@ -50,7 +50,7 @@ final class AgentChecks {
         });
         findings.addAll(otherClusters(report));
         Set<String> names = report.agents().keySet();
-        return Check.of(
+        return CheckOutcome.of(
                 "agents", Diagnosis.names(names.stream()) + (names.size() == 1 ? " responds" : " respond"), findings);
     }
 
@@ -104,7 +104,7 @@ final class AgentChecks {
         return findings;
     }
 
-    static Check versions(ClusterReport report) {
+    static CheckOutcome versions(ClusterReport report) {
         Map<String, List<String>> versions = new TreeMap<>();
         report.agents().forEach((name, agent) -> {
             if (!agent.version().isEmpty()) {
@@ -113,12 +113,12 @@ final class AgentChecks {
             }
         });
         if (versions.isEmpty()) {
-            return Check.skipped("versions", "no agent reports one");
+            return CheckOutcome.skipped("versions", "no agent reports one");
         }
         List<String> each = new ArrayList<>();
         versions.forEach((version, names) ->
                 each.add(Diagnosis.names(names.stream()) + (names.size() == 1 ? " runs " : " run ") + version));
-        return Check.of(
+        return CheckOutcome.of(
                 "versions",
                 versions.keySet().iterator().next(),
                 versions.size() == 1
@@ -128,7 +128,7 @@ final class AgentChecks {
                                 "finish the upgrade: new functions are not used before all members have them")));
     }
 
-    static Check clocks(ClusterReport report) {
+    static CheckOutcome clocks(ClusterReport report) {
         Map<String, ClockOffset> clocks = new LinkedHashMap<>();
         report.agents().forEach((name, agent) -> {
             ClockOffset clock = agent.clock();
@@ -137,7 +137,7 @@ final class AgentChecks {
             }
         });
         if (clocks.isEmpty()) {
-            return Check.skipped("clocks", "no agent reports its time");
+            return CheckOutcome.skipped("clocks", "no agent reports its time");
         }
         clocks.put("this machine", new ClockOffset(0, 0));
         Finding worst = null;
@@ -151,7 +151,7 @@ final class AgentChecks {
                 worst = wrongClock(clocks, clock.getKey(), behind.size() > ahead.size() ? behind : ahead);
             }
         }
-        return Check.of("clocks", "differ by less than 2 s", worst == null ? List.of() : List.of(worst));
+        return CheckOutcome.of("clocks", "differ by less than 2 s", worst == null ? List.of() : List.of(worst));
     }
 
     private static List<String> different(Map<String, ClockOffset> clocks, ToLongFunction<ClockOffset> differenceMs) {
@@ -172,7 +172,7 @@ final class AgentChecks {
                         + " times in logs are wrong");
     }
 
-    static Check disks(ClusterReport report) {
+    static CheckOutcome disks(ClusterReport report) {
         List<Finding> findings = new ArrayList<>();
         double slowest = Double.NaN;
         for (Map.Entry<String, AgentReport> agent : report.agents().entrySet()) {
@@ -191,7 +191,8 @@ final class AgentChecks {
             }
         }
         return Double.isNaN(slowest)
-                ? Check.skipped("disks", "no member reports the duration of its fsyncs")
-                : Check.of("disks", "an fsync takes up to " + Math.round(Math.ceil(slowest * 1_000)) + " ms", findings);
+                ? CheckOutcome.skipped("disks", "no member reports the duration of its fsyncs")
+                : CheckOutcome.of(
+                        "disks", "an fsync takes up to " + Math.round(Math.ceil(slowest * 1_000)) + " ms", findings);
     }
 }

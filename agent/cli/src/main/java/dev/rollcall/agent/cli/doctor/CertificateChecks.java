@@ -1,6 +1,6 @@
 package dev.rollcall.agent.cli.doctor;
 
-import dev.rollcall.agent.cli.doctor.Check.Finding;
+import dev.rollcall.agent.cli.doctor.CheckOutcome.Finding;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -17,7 +17,7 @@ final class CertificateChecks {
 
     private CertificateChecks() {}
 
-    static Check certificates(ClusterReport report) {
+    static CheckOutcome certificates(ClusterReport report) {
         Map<String, List<String>> problems = new TreeMap<>();
         Instant firstEnd = Instant.MAX;
         for (Map.Entry<String, PortState> port : report.ports().entrySet()) {
@@ -48,7 +48,7 @@ final class CertificateChecks {
                         ? "check the clock of this machine and of the one that issued it"
                         : "issue new ones, with 'rollcall certs init' where ca.key is, and copy them to the agents, which"
                                 + " need no restart")));
-        return Check.of(
+        return CheckOutcome.of(
                 "certificates",
                 firstEnd.equals(Instant.MAX) ? "TLS is not used" : "valid until " + day(firstEnd),
                 findings);

@@ -11,9 +11,9 @@ import java.util.stream.Stream;
  *
  * @param agents the given agents, and those at the client URLs of the members
  */
-public record Diagnosis(List<Check> checks, Set<Endpoint> agents) {
+public record Diagnosis(List<CheckOutcome> checks, Set<Endpoint> agents) {
     /** The checks that need a running agent. */
-    private static final List<Function<ClusterReport, Check>> CHECKS = List.of(
+    private static final List<Function<ClusterReport, CheckOutcome>> CHECKS = List.of(
             MemberChecks::leader,
             AddressChecks::ports,
             AddressChecks::addresses,
@@ -34,8 +34,8 @@ public record Diagnosis(List<Check> checks, Set<Endpoint> agents) {
         return new Diagnosis(checks(report), report.distinctAgents());
     }
 
-    static List<Check> checks(ClusterReport report) {
-        Check agents = AgentChecks.agents(report);
+    static List<CheckOutcome> checks(ClusterReport report) {
+        CheckOutcome agents = AgentChecks.agents(report);
         return report.agents().isEmpty()
                 ? List.of(agents)
                 : Stream.concat(Stream.of(agents), CHECKS.stream().map(check -> check.apply(report)))

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.cli.doctor;
 
-import dev.rollcall.agent.cli.doctor.Check.Finding;
+import dev.rollcall.agent.cli.doctor.CheckOutcome.Finding;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -25,14 +25,14 @@ final class MemberChecks {
 
     private MemberChecks() {}
 
-    static Check leader(ClusterReport report) {
+    static CheckOutcome leader(ClusterReport report) {
         List<ListedMember> voters =
                 report.members().stream().filter(ListedMember::voter).toList();
         if (voters.isEmpty()) {
-            return Check.skipped("leader", NO_MEMBERS);
+            return CheckOutcome.skipped("leader", NO_MEMBERS);
         }
         if (report.leader().isPresent()) {
-            return Check.of("leader", report.leader().get().label(), List.of());
+            return CheckOutcome.of("leader", report.leader().get().label(), List.of());
         }
         List<String> missing = voters.stream()
                 .filter(voter -> !voter.responds() && report.report(voter) == null)
@@ -40,7 +40,7 @@ final class MemberChecks {
                 .toList();
         int running = voters.size() - missing.size();
         int quorum = voters.size() / 2 + 1;
-        return Check.of(
+        return CheckOutcome.of(
                 "leader",
                 "",
                 List.of(
@@ -57,13 +57,13 @@ final class MemberChecks {
                                                 + " warns of in their logs")));
     }
 
-    static Check voters(ClusterReport report) {
+    static CheckOutcome voters(ClusterReport report) {
         if (report.members().isEmpty()) {
-            return Check.skipped("voters", NO_MEMBERS);
+            return CheckOutcome.skipped("voters", NO_MEMBERS);
         }
         long voters = report.members().stream().filter(ListedMember::voter).count();
         long learners = report.members().size() - voters;
-        return Check.of(
+        return CheckOutcome.of(
                 "voters",
                 voters + (learners == 0 ? "" : ", and " + learners + (learners == 1 ? " learner" : " learners")),
                 voters % 2 == 1
@@ -74,11 +74,11 @@ final class MemberChecks {
     }
 
     /** Members that have applied the same entries must have the same data. */
-    static Check data(ClusterReport report) {
+    static CheckOutcome data(ClusterReport report) {
         List<ListedMember> responding =
                 report.members().stream().filter(ListedMember::responds).toList();
         if (responding.isEmpty()) {
-            return Check.skipped("data", "no member responds");
+            return CheckOutcome.skipped("data", "no member responds");
         }
         List<Finding> findings = new ArrayList<>();
         long newest = responding.stream().mapToLong(ListedMember::applied).max().orElse(0);
@@ -110,10 +110,10 @@ final class MemberChecks {
                     "members have different data: " + String.join(", ", each),
                     "compare them with 'etcdctl endpoint hashkv --cluster', and replace the one that differs"));
         });
-        return Check.of("data", "no member is behind", findings);
+        return CheckOutcome.of("data", "no member is behind", findings);
     }
 
-    static Check alarms(ClusterReport report) {
+    static CheckOutcome alarms(ClusterReport report) {
         Set<Finding> findings = new LinkedHashSet<>();
         for (ListedMember member : report.members()) {
             for (String error : member.errors()) {
@@ -125,8 +125,8 @@ final class MemberChecks {
             }
         }
         return report.members().isEmpty()
-                ? Check.skipped("alarms", NO_MEMBERS)
-                : Check.of("alarms", "none", List.copyOf(findings));
+                ? CheckOutcome.skipped("alarms", NO_MEMBERS)
+                : CheckOutcome.of("alarms", "none", List.copyOf(findings));
     }
 
     private static String name(ClusterReport report, String id) {
@@ -148,13 +148,13 @@ final class MemberChecks {
                         "compare the members with 'etcdctl endpoint hashkv --cluster', and replace the one that differs");
     }
 
-    static Check space(ClusterReport report) {
+    static CheckOutcome space(ClusterReport report) {
         List<Finding> findings = new ArrayList<>();
         ListedMember largest = report.members().stream()
                 .max(Comparator.comparingLong(member -> member.store().bytes()))
                 .orElse(null);
         if (largest == null || largest.store().bytes() == 0) {
-            return Check.skipped("space", "no member responds");
+            return CheckOutcome.skipped("space", "no member responds");
         }
         if (largest.store().quotaBytes() > 0
                 && largest.store().bytes() > FULL * largest.store().quotaBytes()) {
@@ -184,7 +184,7 @@ final class MemberChecks {
                         "delete keys that are not needed, or give all members more memory (-Xmx)"));
             }
         });
-        return Check.of("space", "the store has " + size(largest.store().bytes()), findings);
+        return CheckOutcome.of("space", "the store has " + size(largest.store().bytes()), findings);
     }
 
     private static String size(long bytes) {

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.cli.doctor;
 
-import dev.rollcall.agent.cli.doctor.Check.Finding;
+import dev.rollcall.agent.cli.doctor.CheckOutcome.Finding;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -17,7 +17,7 @@ final class ServiceChecks {
 
     private ServiceChecks() {}
 
-    static Check services(ClusterReport report) {
+    static CheckOutcome services(ClusterReport report) {
         List<Finding> findings = new ArrayList<>();
         for (JsonObject service : report.services()) {
             String name = service.getString("name", "");
@@ -35,7 +35,7 @@ final class ServiceChecks {
             }
         }
         int services = report.services().size();
-        return Check.of("services", services + (services == 1 ? " service" : " services"), findings);
+        return CheckOutcome.of("services", services + (services == 1 ? " service" : " services"), findings);
     }
 
     private static long number(JsonObject object, String key) {
@@ -43,7 +43,7 @@ final class ServiceChecks {
     }
 
     /** Services whose instances register and vanish repeatedly. */
-    static Check registrations(ClusterReport report) {
+    static CheckOutcome registrations(ClusterReport report) {
         Map<String, Map<String, List<JsonObject>>> removals = new TreeMap<>();
         for (JsonObject event : report.events()) {
             if (REMOVALS.contains(event.getString("event", ""))) {
@@ -62,7 +62,7 @@ final class ServiceChecks {
                 findings.add(repeatedRemovals(service, repeated.get(0), repeated.size() - 1));
             }
         });
-        return Check.of("registrations", "no instance comes and goes", findings);
+        return CheckOutcome.of("registrations", "no instance comes and goes", findings);
     }
 
     /**

@@ -107,7 +107,7 @@ class DiagnosisTest {
         return members.getJsonObject(i - 1);
     }
 
-    private List<Check> diagnose() {
+    private List<CheckOutcome> diagnose() {
         Map<Endpoint, AgentReport> reports = new LinkedHashMap<>();
         for (int i = 1; i <= members.size(); i++) {
             StringBuilder page = new StringBuilder();
@@ -143,7 +143,7 @@ class DiagnosisTest {
         members.clear();
         Endpoint given = new Endpoint("10.0.0.1", 2379);
         AgentReport report = new AgentReport(null, null, version, MetricSamples.NONE, null);
-        List<Check> checks = Diagnosis.checks(new ClusterReport(
+        List<CheckOutcome> checks = Diagnosis.checks(new ClusterReport(
                 NOW, List.of(given), Map.of(given, report), Map.of(), List.of(), Map.of(), List.of(), List.of()));
         assertEquals(problem, checks.get(0).findings().get(0).problem());
     }
@@ -184,11 +184,14 @@ class DiagnosisTest {
 
     @Test
     void healthyClusterHasNoProblems() {
-        List<Check> checks = diagnose();
+        List<CheckOutcome> checks = diagnose();
         assertEquals(List.of(), problems());
         assertEquals(
                 List.of(),
-                checks.stream().filter(Check::skipped).map(Check::name).toList());
+                checks.stream()
+                        .filter(CheckOutcome::skipped)
+                        .map(CheckOutcome::name)
+                        .toList());
         assertEquals("n1, n2 and n3 respond", checks.get(0).summary());
     }
 

@@ -6,9 +6,9 @@ import com.google.protobuf.Parser;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.client.ClientWatchStream;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.client.WatchListener;
-import dev.rollcall.agent.client.WatchStream;
 import dev.rollcall.agent.etcd.common.Requests;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.storage.api.Compare;
@@ -46,7 +46,7 @@ final class CallerStore {
     private final Backend backend;
     private final CallContext context;
     private final Backoff backoff = new Backoff(FIRST_BACKOFF_MS, MAX_BACKOFF_MS, ThreadLocalRandom.current());
-    private @Nullable WatchStream watch;
+    private @Nullable ClientWatchStream watch;
     private long retryTimer = -1;
 
     CallerStore(Vertx vertx, Backend backend, CallContext context) {
@@ -111,7 +111,7 @@ final class CallerStore {
             Runnable interrupted,
             Consumer<Throwable> failed) {
         endWatch();
-        WatchStream opened = new WatchStream(
+        ClientWatchStream opened = new ClientWatchStream(
                 new WatchListener() {
                     @Override
                     public void events(long revision, List<Event> received) {
@@ -151,7 +151,7 @@ final class CallerStore {
 
     void endWatch() {
         vertx.cancelTimer(retryTimer);
-        WatchStream open = watch;
+        ClientWatchStream open = watch;
         watch = null;
         if (open != null) {
             open.close();

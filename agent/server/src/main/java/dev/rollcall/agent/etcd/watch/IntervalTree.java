@@ -1,6 +1,6 @@
 package dev.rollcall.agent.etcd.watch;
 
-import dev.rollcall.storage.mvcc.KeyRange;
+import dev.rollcall.storage.mvcc.KeyInterval;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
@@ -25,14 +25,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class IntervalTree<E> {
     private static final class Node<E> {
-        private final KeyRange range;
+        private final KeyInterval range;
         private final Set<E> elements = new LinkedHashSet<>(2);
         private @Nullable Node<E> left;
         private @Nullable Node<E> right;
         private int height = 1;
         private byte @Nullable [] maxEnd;
 
-        private Node(KeyRange range) {
+        private Node(KeyInterval range) {
             this.range = range;
             this.maxEnd = range.to();
         }
@@ -69,7 +69,7 @@ final class IntervalTree<E> {
      *
      * @return false if it is already present with this range
      */
-    boolean add(KeyRange range, E element) {
+    boolean add(KeyInterval range, E element) {
         int before = size;
         root = added(root, range, element);
         return size != before;
@@ -80,7 +80,7 @@ final class IntervalTree<E> {
      *
      * @return false if it is not present with this range
      */
-    boolean remove(KeyRange range, E element) {
+    boolean remove(KeyInterval range, E element) {
         int before = size;
         root = removed(root, range, element);
         return size != before;
@@ -120,7 +120,7 @@ final class IntervalTree<E> {
         }
     }
 
-    private Node<E> added(@Nullable Node<E> node, KeyRange range, E element) {
+    private Node<E> added(@Nullable Node<E> node, KeyInterval range, E element) {
         if (node == null) {
             Node<E> leaf = new Node<>(range);
             leaf.elements.add(element);
@@ -140,7 +140,7 @@ final class IntervalTree<E> {
         return balanced(node);
     }
 
-    private @Nullable Node<E> removed(@Nullable Node<E> node, KeyRange range, E element) {
+    private @Nullable Node<E> removed(@Nullable Node<E> node, KeyInterval range, E element) {
         if (node == null) {
             return null;
         }
@@ -237,7 +237,7 @@ final class IntervalTree<E> {
         return node == null ? 0 : node.height;
     }
 
-    private static int compare(KeyRange a, KeyRange b) {
+    private static int compare(KeyInterval a, KeyInterval b) {
         int order = Arrays.compareUnsigned(a.from(), b.from());
         return order != 0 ? order : compareEnds(a.to(), b.to());
     }

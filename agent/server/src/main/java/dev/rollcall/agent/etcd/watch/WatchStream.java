@@ -18,7 +18,7 @@ import dev.rollcall.storage.api.WatchRequest;
 import dev.rollcall.storage.api.WatchResponse;
 import dev.rollcall.storage.auth.AuthState;
 import dev.rollcall.storage.auth.Principal;
-import dev.rollcall.storage.mvcc.KeyRange;
+import dev.rollcall.storage.mvcc.KeyInterval;
 import io.vertx.core.Vertx;
 import java.util.HashMap;
 import java.util.List;
@@ -120,7 +120,7 @@ public final class WatchStream implements ServedStream {
 
     private void create(WatchCreateRequest request) {
         ByteString key = request.getKey().isEmpty() ? FIRST_KEY : request.getKey();
-        KeyRange range = KeyRange.of(key, request.getRangeEnd());
+        KeyInterval range = KeyInterval.of(key, request.getRangeEnd());
         long published = hub.activate();
         Principal user = Principal.ANONYMOUS;
         String rejectReason = rejectReason(request, range);
@@ -202,7 +202,7 @@ public final class WatchStream implements ServedStream {
         }
     }
 
-    private @Nullable String rejectReason(WatchCreateRequest request, KeyRange range) {
+    private @Nullable String rejectReason(WatchCreateRequest request, KeyInterval range) {
         if (request.getStartRevision() < 0) {
             return EtcdError.COMPACTED.text();
         }

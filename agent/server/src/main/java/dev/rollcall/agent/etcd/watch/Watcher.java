@@ -2,7 +2,7 @@ package dev.rollcall.agent.etcd.watch;
 
 import dev.rollcall.storage.api.WatchCreateRequest;
 import dev.rollcall.storage.auth.Principal;
-import dev.rollcall.storage.mvcc.KeyRange;
+import dev.rollcall.storage.mvcc.KeyInterval;
 
 /** One watcher: its key range and filters, and a cursor for the events it has received. Used on one event loop. */
 final class Watcher {
@@ -23,7 +23,7 @@ final class Watcher {
 
     private final WatchStream stream;
     private final long id;
-    private final KeyRange range;
+    private final KeyInterval range;
     private final Principal user;
     private final boolean puts;
     private final boolean deletes;
@@ -42,7 +42,7 @@ final class Watcher {
 
     State state = State.CLOSED;
 
-    Watcher(WatchStream stream, long id, KeyRange range, WatchCreateRequest request, Principal user) {
+    Watcher(WatchStream stream, long id, KeyInterval range, WatchCreateRequest request, Principal user) {
         this.stream = stream;
         this.id = id;
         this.range = range;
@@ -63,7 +63,7 @@ final class Watcher {
         return id;
     }
 
-    KeyRange range() {
+    KeyInterval range() {
         return range;
     }
 

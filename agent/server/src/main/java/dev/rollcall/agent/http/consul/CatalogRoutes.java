@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Routes {@code /v1/catalog} and {@code /v1/health}: services, nodes and health checks of all agents. */
 final class CatalogRoutes {
-    private static final Elements<Entry> HEALTH = new Elements<>(Schema.HEALTH, Entry::healthJson);
-    private static final Elements<Entry> CATALOG = new Elements<>(Schema.CATALOG, Entry::catalogJson);
+    private static final Elements<ServiceEntry> HEALTH = new Elements<>(Schema.HEALTH, ServiceEntry::healthJson);
+    private static final Elements<ServiceEntry> CATALOG = new Elements<>(Schema.CATALOG, ServiceEntry::catalogJson);
     private static final Elements<Node> NODES = new Elements<>(Schema.NODES, Node::json);
     private static final Elements<Check> CHECKS = new Elements<>(Schema.CHECKS, Check::json);
 
@@ -54,7 +54,7 @@ final class CatalogRoutes {
 
     void services(RoutingContext context) {
         Topic topic = Topic.all(table, snapshot -> serviceTags.of(snapshot).index());
-        Predicate<Entry> nodeMeta = nodeMeta(context);
+        Predicate<ServiceEntry> nodeMeta = nodeMeta(context);
         if (!TableQueries.hasFilter(context) && !hasNodeMeta(context)) {
             queries.await(context, topic, snapshot -> {
                 SortedMap<String, SortedSet<String>> tags =
@@ -84,7 +84,7 @@ final class CatalogRoutes {
     /** Instances of one service in any status. */
     void service(RoutingContext context) {
         String name = Labels.of(context.pathParam("name"));
-        Predicate<Entry> selected = tags(context).and(nodeMeta(context));
+        Predicate<ServiceEntry> selected = tags(context).and(nodeMeta(context));
         queries.list(
                 context,
                 Topic.service(table, name),
@@ -139,7 +139,7 @@ final class CatalogRoutes {
             return;
         }
         boolean onlyPassing = passing != null && !List.of("false", "0", "f").contains(passing.toLowerCase(Locale.ROOT));
-        Predicate<Entry> selected = tags(context).and(nodeMeta(context));
+        Predicate<ServiceEntry> selected = tags(context).and(nodeMeta(context));
         queries.list(
                 context,
                 Topic.service(table, name),
@@ -152,7 +152,7 @@ final class CatalogRoutes {
 
     void checksOfService(RoutingContext context) {
         String name = Labels.of(context.pathParam("name"));
-        Predicate<Entry> selected = nodeMeta(context);
+        Predicate<ServiceEntry> selected = nodeMeta(context);
         queries.list(
                 context,
                 Topic.service(table, name),
@@ -175,7 +175,7 @@ final class CatalogRoutes {
             ConsulResponse.error(context, 400, "Invalid check state: use any, passing, warning or critical");
             return;
         }
-        Predicate<Entry> selected = nodeMeta(context);
+        Predicate<ServiceEntry> selected = nodeMeta(context);
         queries.list(
                 context,
                 everything,
@@ -209,10 +209,10 @@ final class CatalogRoutes {
     }
 
     /** Creates each entry when it is needed. {@link Stream#flatMap} would create all entries of a service at once. */
-    private Stream<Entry> entries(TableSnapshot snapshot) {
+    private Stream<ServiceEntry> entries(TableSnapshot snapshot) {
         Iterator<ServiceView> services = snapshot.services().iterator();
-        Iterator<Entry> entries = new Iterator<>() {
-            private Iterator<Entry> service = Collections.emptyIterator();
+        Iterator<ServiceEntry> entries = new Iterator<>() {
+            private Iterator<ServiceEntry> service = Collections.emptyIterator();
 
             @Override
             public boolean hasNext() {
@@ -223,7 +223,7 @@ final class CatalogRoutes {
             }
 
             @Override
-            public Entry next() {
+            public ServiceEntry next() {
                 if (!hasNext()) {
                     throw new NoSuchElementException();
                 }
@@ -233,15 +233,15 @@ final class CatalogRoutes {
         return StreamSupport.stream(Spliterators.spliteratorUnknownSize(entries, 0), false);
     }
 
-    private Stream<Entry> entries(ServiceView view) {
+    private Stream<ServiceEntry> entries(ServiceView view) {
         return view.instances().stream().map(instance -> entry(instance, view.index()));
     }
 
-    private Entry entry(Instance instance, long index) {
-        return Entry.of(instance, agent.datacenter(), index);
+    private ServiceEntry entry(Instance instance, long index) {
+        return ServiceEntry.of(instance, agent.datacenter(), index);
     }
 
-    private Stream<Entry> entriesOf(TableSnapshot snapshot, String node) {
+    private Stream<ServiceEntry> entriesOf(TableSnapshot snapshot, String node) {
         return entries(snapshot).filter(entry -> isNamed(entry.node(), node));
     }
 
@@ -250,7 +250,7 @@ final class CatalogRoutes {
     }
 
     /** Selects instances that have all tags of the request, in any case. */
-    private static Predicate<Entry> tags(RoutingContext context) {
+    private static Predicate<ServiceEntry> tags(RoutingContext context) {
         List<String> tags = context.request().params().getAll("tag").stream()
                 .filter(tag -> !tag.isEmpty())
                 .toList();
@@ -263,7 +263,7 @@ final class CatalogRoutes {
     }
 
     /** Nodes have no metadata, so a condition on it selects none. */
-    private static Predicate<Entry> nodeMeta(RoutingContext context) {
+    private static Predicate<ServiceEntry> nodeMeta(RoutingContext context) {
         boolean none = hasNodeMeta(context);
         return entry -> !none;
     }

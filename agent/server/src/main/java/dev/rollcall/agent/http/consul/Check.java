@@ -13,7 +13,7 @@ import java.util.List;
  * @param status {@link #PASSING}, {@link #WARNING} or {@link #CRITICAL}
  * @param type {@code http}, {@code tcp}, {@code grpc}, {@code script}, {@code ttl}, {@code maintenance} or empty
  */
-record Check(Entry entry, String id, String name, String status, String notes, String output, String type) {
+record Check(ServiceEntry entry, String id, String name, String status, String notes, String output, String type) {
     static final String PASSING = "passing";
     static final String WARNING = "warning";
     static final String CRITICAL = "critical";
@@ -26,7 +26,7 @@ record Check(Entry entry, String id, String name, String status, String notes, S
      * Returns the checks of an instance. Consul clients derive the health of an instance from its checks, so the worst
      * check has the status of the instance.
      */
-    static List<Check> of(Entry entry) {
+    static List<Check> of(ServiceEntry entry) {
         Status status = entry.instance().status();
         String reason = entry.instance().details().reason();
         List<Check> checks = new ArrayList<>();

@@ -46,7 +46,7 @@ final class ServiceBody {
         body.textMap("Meta").forEach(service::meta);
         int passing = new JsonBody(body.object("Weights")).number("Passing");
         if (passing > 0) {
-            service.weight((int) Math.min(MAX_WEIGHT, (long) passing * Entry.WEIGHT_UNIT));
+            service.weight((int) Math.min(MAX_WEIGHT, (long) passing * ServiceEntry.WEIGHT_UNIT));
         }
         List<JsonBody> checks = new ArrayList<>(body.objects("Checks"));
         JsonObject check = body.object("Check");

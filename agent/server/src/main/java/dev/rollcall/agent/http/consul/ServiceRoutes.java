@@ -29,9 +29,9 @@ final class ServiceRoutes {
     private final AgentInfo agent;
 
     /** A local service. Its checks have their output, which is not in the catalog. */
-    private record Local(Entry entry, List<Check> checks) {
+    private record Local(ServiceEntry entry, List<Check> checks) {
         static Local of(LocalService service, String datacenter) {
-            Entry entry = Entry.of(service.instance(), datacenter, 0);
+            ServiceEntry entry = ServiceEntry.of(service.instance(), datacenter, 0);
             List<Check> checks = new ArrayList<>();
             for (Check check : entry.checks()) {
                 if (service.checks().isEmpty() && !check.isMaintenance()) {

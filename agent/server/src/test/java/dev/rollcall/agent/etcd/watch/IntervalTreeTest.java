@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.storage.mvcc.KeyRange;
+import dev.rollcall.storage.mvcc.KeyInterval;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class IntervalTreeTest {
     private static final int STEPS = 4_000;
 
-    private record Item(KeyRange range, int element) {}
+    private record Item(KeyInterval range, int element) {}
 
     /**
      * Compares the tree with a list. Short keys from a small alphabet, with 0 and 0xff, give ranges that touch, nest,
@@ -51,7 +51,7 @@ class IntervalTreeTest {
     }
 
     private static void add(SplittableRandom random, IntervalTree<Integer> tree, List<Item> model, int step) {
-        KeyRange range = model.isEmpty() || random.nextInt(4) > 0
+        KeyInterval range = model.isEmpty() || random.nextInt(4) > 0
                 ? range(random)
                 : model.get(random.nextInt(model.size())).range; // several elements with the same range
         model.add(new Item(range, step));
@@ -104,14 +104,14 @@ class IntervalTreeTest {
         assertEquals(0, tree.size());
     }
 
-    private static KeyRange prefix(int i) {
+    private static KeyInterval prefix(int i) {
         String from = "p%06d".formatted(i);
-        return KeyRange.of(ByteString.copyFromUtf8(from), ByteString.copyFromUtf8(from + "~"));
+        return KeyInterval.of(ByteString.copyFromUtf8(from), ByteString.copyFromUtf8(from + "~"));
     }
 
-    private static KeyRange range(SplittableRandom random) {
+    private static KeyInterval range(SplittableRandom random) {
         byte[] to = random.nextInt(8) == 0 ? new byte[1] : key(random);
-        return KeyRange.of(ByteString.copyFrom(key(random)), ByteString.copyFrom(to));
+        return KeyInterval.of(ByteString.copyFrom(key(random)), ByteString.copyFrom(to));
     }
 
     private static byte[] key(SplittableRandom random) {

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
  * Runs the commands of health checks on threads of their own, a limited number at a time; others wait. Exit code 0
  * passes, 1 is a warning, any other fails. No process of a command survives its end or its timeout.
  */
-final class Commands {
+final class CommandRunner {
     static final int MAX_RUNNING = 8;
 
     private static final long POLL_MS = 20;
@@ -26,7 +26,7 @@ final class Commands {
     private final Set<Future<CheckResult>> running = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
 
-    Commands(Vertx vertx) {
+    CommandRunner(Vertx vertx) {
         this.threads = vertx.createSharedWorkerExecutor("rollcall-check-command", MAX_RUNNING, 3, TimeUnit.HOURS);
     }
 

@@ -8,13 +8,13 @@ import java.util.HashSet;
 import java.util.Set;
 
 /** Allocates ports: consecutive ones from a given start, or free ones. Never allocates a port twice. */
-final class Ports {
+final class PortAllocator {
 
     private final Set<Integer> allocated = new HashSet<>();
     private int next;
 
     /** @param initialSidecars first of a range of consecutive ports, or 0 for free ports */
-    Ports(int initialSidecars) {
+    PortAllocator(int initialSidecars) {
         this.next = initialSidecars;
     }
 

@@ -15,7 +15,7 @@ import io.netty.util.AsciiString;
 import org.jspecify.annotations.Nullable;
 
 /** Headers and trailers of responses. Source: gRPC over HTTP/2, "Responses". */
-final class ResponseHeaders {
+final class GrpcHeaders {
     private static final AsciiString HTTP_OK = AsciiString.cached("200");
     private static final AsciiString CONTENT_TYPE = AsciiString.cached("content-type");
     private static final AsciiString GRPC = AsciiString.cached("application/grpc");
@@ -33,7 +33,7 @@ final class ResponseHeaders {
     /** Position of the stream identifier in a frame. */
     private static final int STREAM_ID = 5;
 
-    private ResponseHeaders() {}
+    private GrpcHeaders() {}
 
     /** Encodes a HEADERS frame that is valid on each connection, because it does not use the dynamic table (RFC 7541, 6.2.2). */
     private static byte[] frame(Http2Headers headers, Http2Flags flags) {

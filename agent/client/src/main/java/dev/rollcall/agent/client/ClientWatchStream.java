@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * A watch on its own stream, which does not reconnect. Revisions are delivered complete, in order and exactly once. Confined
  * to one event loop.
  */
-public final class WatchStream implements StreamSink {
+public final class ClientWatchStream implements StreamSink {
     private static final int UNKNOWN = 2;
     private static final int UNAVAILABLE = 14;
 
@@ -34,7 +34,7 @@ public final class WatchStream implements StreamSink {
      *
      * @param fromRevision first revision; 0 for changes from now on
      */
-    public WatchStream(WatchListener listener, long fromRevision) {
+    public ClientWatchStream(WatchListener listener, long fromRevision) {
         this.listener = listener;
         this.nextRevision = fromRevision;
     }

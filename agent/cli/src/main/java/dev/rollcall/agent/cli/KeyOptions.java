@@ -5,7 +5,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Command-line options that select a key or all keys with a prefix. */
-final class KeyRange {
+final class KeyOptions {
     @Parameters(paramLabel = "KEY", description = "the key")
     private String key = "";
 

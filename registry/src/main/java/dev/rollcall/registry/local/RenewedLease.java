@@ -12,8 +12,8 @@ import org.slf4j.LoggerFactory;
  * A lease, for example of the keys of one instance, renewed every third of its TTL. Holds at most one lease at a
  * time. Confined to its loop.
  */
-public final class Lease {
-    private static final Logger LOG = LoggerFactory.getLogger(Lease.class);
+public final class RenewedLease {
+    private static final Logger LOG = LoggerFactory.getLogger(RenewedLease.class);
     private static final long CALL_TIMEOUT_MS = 5_000;
 
     private final EventLoopExecutor loop;
@@ -27,7 +27,7 @@ public final class Lease {
     private long timer = -1;
 
     /** @param onLost runs on the loop when the store reports that the lease no longer exists */
-    public Lease(EventLoopExecutor loop, KeyValue store, Runnable onLost) {
+    public RenewedLease(EventLoopExecutor loop, KeyValue store, Runnable onLost) {
         this.loop = loop;
         this.store = store;
         this.onLost = onLost;

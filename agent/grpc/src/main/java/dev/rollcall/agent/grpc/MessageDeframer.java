@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Assembles the request messages of one call from DATA frames: a compression flag, a length, the message. Source: gRPC over HTTP/2,
  * "Length-Prefixed-Message". The size limit holds before and after decompression.
  */
-final class MessageReader {
+final class MessageDeframer {
     private static final int PREFIX_BYTES = 5;
 
     /** Space reserved for a message before its bytes have arrived. */
@@ -49,7 +49,7 @@ final class MessageReader {
      * @param windowBytes flow-control window of the stream
      * @param encoding the call's {@code grpc-encoding}; null if it has none
      */
-    MessageReader(int maxBytes, int windowBytes, @Nullable String encoding) {
+    MessageDeframer(int maxBytes, int windowBytes, @Nullable String encoding) {
         this.windowBytes = windowBytes;
         this.maxBytes = maxBytes;
         this.encoding = encoding;

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** HTTP client for the APIs of local agents and gateways. */
-final class AgentApi {
+final class DemoHttpClient {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(60);

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.history;
 
 import dev.rollcall.net.Backoff;
-import dev.rollcall.registry.local.Lease;
+import dev.rollcall.registry.local.RenewedLease;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
@@ -25,10 +25,10 @@ import org.slf4j.LoggerFactory;
  * <p>An agent can be replaced without noticing it at once. So writes need the condition of {@link Listener#elected}.
  * Confined to its loop.
  */
-final class Election {
+final class RecorderElection {
     static final String KEY = "rollcall/history-recorder";
 
-    private static final Logger LOG = LoggerFactory.getLogger(Election.class);
+    private static final Logger LOG = LoggerFactory.getLogger(RecorderElection.class);
     private static final long CALL_TIMEOUT_MS = 5_000;
     private static final int TTL_SECONDS = 10;
 
@@ -37,7 +37,7 @@ final class Election {
     private final String agent;
     private final Delay delay;
     private final Listener listener;
-    private final Lease lease;
+    private final RenewedLease lease;
     private final Backoff backoff = new Backoff(50, 5_000, ThreadLocalRandom.current());
     private @Nullable Watch watch;
     private long generation;
@@ -60,13 +60,13 @@ final class Election {
         void replaced();
     }
 
-    Election(EventLoopExecutor loop, KeyValue store, String agent, Delay delay, Listener listener) {
+    RecorderElection(EventLoopExecutor loop, KeyValue store, String agent, Delay delay, Listener listener) {
         this.loop = loop;
         this.store = store;
         this.agent = agent;
         this.delay = delay;
         this.listener = listener;
-        this.lease = new Lease(loop, store, this::restart);
+        this.lease = new RenewedLease(loop, store, this::restart);
     }
 
     boolean isElected() {
@@ -192,7 +192,7 @@ final class Election {
 
         @Override
         public void compacted(long compactRevision) {
-            ifCurrent(Election.this::start);
+            ifCurrent(RecorderElection.this::start);
         }
 
         @Override

@@ -10,12 +10,12 @@ import java.util.List;
  *
  * @param index index of the last change of its service
  */
-record Entry(Instance instance, Attributes attributes, Node node, long index) {
+record ServiceEntry(Instance instance, Attributes attributes, Node node, long index) {
     /** Weight of the registry that corresponds to Consul's default weight of 1. */
     static final int WEIGHT_UNIT = 100;
 
-    static Entry of(Instance instance, String datacenter, long index) {
-        return new Entry(
+    static ServiceEntry of(Instance instance, String datacenter, long index) {
+        return new ServiceEntry(
                 instance,
                 Attributes.parse(instance.details().consul()),
                 new Node(instance.agent().id(), instance.address(), datacenter, index),

@@ -18,11 +18,11 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-class CommandsTest {
+class CommandRunnerTest {
     private static final long LONG_MS = 60_000;
 
     private final Vertx vertx = Vertx.vertx();
-    private final Commands commands = new Commands(vertx);
+    private final CommandRunner commands = new CommandRunner(vertx);
     /** Argument of the test's processes, by which they are found. */
     private final String id = UUID.randomUUID().toString();
 

@@ -5,7 +5,7 @@ import io.netty.handler.codec.http2.Http2Headers;
 import org.jspecify.annotations.Nullable;
 
 /** Receives the response to a call, on the event loop of its connection. Must not block. */
-public interface CallListener {
+public interface ResponseListener {
     /** Receives the response headers, and then the trailers. */
     default void onHeaders(Http2Headers headers) {}
 

@@ -11,7 +11,7 @@ import java.util.Set;
  * @param skipped whether there was not enough information
  * @param findings what needs action
  */
-public record Check(String name, String summary, boolean skipped, List<Finding> findings) {
+public record CheckOutcome(String name, String summary, boolean skipped, List<Finding> findings) {
     private static final Set<String> TRANSIENT = Set.of("agents", "leader", "data");
 
     /**
@@ -28,11 +28,11 @@ public record Check(String name, String summary, boolean skipped, List<Finding> 
     }
 
     /** @param summary for a check without findings */
-    static Check of(String name, String summary, List<Finding> findings) {
-        return new Check(name, findings.isEmpty() ? summary : "", false, List.copyOf(findings));
+    static CheckOutcome of(String name, String summary, List<Finding> findings) {
+        return new CheckOutcome(name, findings.isEmpty() ? summary : "", false, List.copyOf(findings));
     }
 
-    static Check skipped(String name, String reason) {
-        return new Check(name, reason, true, List.of());
+    static CheckOutcome skipped(String name, String reason) {
+        return new CheckOutcome(name, reason, true, List.of());
     }
 }

@@ -13,7 +13,7 @@ import io.vertx.core.json.JsonObject;
  * @param title summary of the problem type
  * @param detail explanation for this request
  */
-record Problem(int status, String title, String detail) {
+record GatewayProblem(int status, String title, String detail) {
 
     static final String MEDIA_TYPE = "application/problem+json";
 

@@ -8,29 +8,29 @@ import org.jspecify.annotations.Nullable;
  * Range of keys in a request, with etcd's rules: an empty range end selects the single key, a range end of one zero
  * byte selects all keys from the key on, and any other selects {@code [key, rangeEnd)}, which is empty if reversed.
  */
-public final class KeyRange {
+public final class KeyInterval {
     private final byte[] from;
     private final byte @Nullable [] to;
     private final boolean single;
 
-    private KeyRange(byte[] from, byte @Nullable [] to, boolean single) {
+    private KeyInterval(byte[] from, byte @Nullable [] to, boolean single) {
         this.from = from;
         this.to = to;
         this.single = single;
     }
 
-    public static KeyRange of(ByteString key, ByteString rangeEnd) {
+    public static KeyInterval of(ByteString key, ByteString rangeEnd) {
         byte[] from = key.toByteArray();
         if (rangeEnd.isEmpty()) {
-            return new KeyRange(from, Arrays.copyOf(from, from.length + 1), true);
+            return new KeyInterval(from, Arrays.copyOf(from, from.length + 1), true);
         }
         boolean open = rangeEnd.size() == 1 && rangeEnd.byteAt(0) == 0;
-        return new KeyRange(from, open ? null : rangeEnd.toByteArray(), false);
+        return new KeyInterval(from, open ? null : rangeEnd.toByteArray(), false);
     }
 
     /** This range with another end; null for none. */
-    public KeyRange until(byte @Nullable [] end) {
-        return new KeyRange(from, end, false);
+    public KeyInterval until(byte @Nullable [] end) {
+        return new KeyInterval(from, end, false);
     }
 
     /** Start of the range, inclusive. */

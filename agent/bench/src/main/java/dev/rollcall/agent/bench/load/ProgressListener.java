@@ -1,8 +1,8 @@
 package dev.rollcall.agent.bench.load;
 
 /** Receives the progress of a load, several times a second. */
-public interface Progress {
-    Progress NONE = (done, total) -> {};
+public interface ProgressListener {
+    ProgressListener NONE = (done, total) -> {};
 
     void update(long done, long total);
 }

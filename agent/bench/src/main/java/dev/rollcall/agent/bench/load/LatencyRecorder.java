@@ -7,7 +7,7 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /** Latencies and errors of the operations on one event loop. */
-final class Recorder {
+final class LatencyRecorder {
     private static final int DIGITS = 3;
     private static final long MAX_NANOS = TimeUnit.HOURS.toNanos(1);
     private static final int MAX_ERRORS = 20;

@@ -4,7 +4,7 @@ import dev.rollcall.agent.call.EtcdMethod;
 import org.jspecify.annotations.Nullable;
 
 /** Generates the requests of one client. Used on one event loop; allocates nothing per request. */
-interface Requests {
+interface RequestGenerator {
     /** Method of the last request. */
     EtcdMethod method();
 

@@ -3,8 +3,8 @@ package dev.rollcall.agent.bench.load;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.channel.CallListener;
 import dev.rollcall.agent.channel.GrpcChannel;
+import dev.rollcall.agent.channel.ResponseListener;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.WatchCreateRequest;
@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** A watch of keys, on a stream of its own. */
-public final class Watch implements AutoCloseable {
+public final class WatchCall implements AutoCloseable {
     private final GrpcChannel channel;
     private final CompletableFuture<GrpcChannel.Stream> stream = new CompletableFuture<>();
     private final CompletableFuture<Void> created = new CompletableFuture<>();
@@ -29,7 +29,7 @@ public final class Watch implements AutoCloseable {
     }
 
     /** @param rangeEnd end of the range of keys, exclusive; empty for one key */
-    public Watch(GrpcChannel channel, ByteString key, ByteString rangeEnd, Listener listener) {
+    public WatchCall(GrpcChannel channel, ByteString key, ByteString rangeEnd, Listener listener) {
         this.channel = channel;
         byte[] request = WatchRequest.newBuilder()
                 .setCreateRequest(WatchCreateRequest.newBuilder().setKey(key).setRangeEnd(rangeEnd))
@@ -43,7 +43,7 @@ public final class Watch implements AutoCloseable {
     }
 
     /** Waits until the server has created the watch. */
-    public Watch awaitCreated() throws InterruptedException {
+    public WatchCall awaitCreated() throws InterruptedException {
         Calls.await(created);
         return this;
     }
@@ -53,7 +53,7 @@ public final class Watch implements AutoCloseable {
         var unused = stream.thenAccept(open -> channel.eventLoop().execute(open::cancel));
     }
 
-    private final class Responses implements CallListener {
+    private final class Responses implements ResponseListener {
         private final Listener listener;
 
         Responses(Listener listener) {
