@@ -36,7 +36,8 @@ public final class DiskSpace {
     /** Fraction of the ballast's size that is written between two checks of free space. */
     private static final int CHECK_PART = 8;
 
-    private static final int PIECE_BYTES = 1 << 20;
+    /** The unit in which ZFS and Btrfs compress. The JDK keeps a direct buffer of this size for the writing thread. */
+    private static final int PIECE_BYTES = 128 << 10;
     /** On a small disk, both WALs together take about this fraction before they restart. */
     private static final int WAL_PART = 64;
 
