@@ -10,10 +10,10 @@ archive_kind() {
     esac
 }
 
-# archive_of KIND: an archive is valid for one JDK and one build. The container image has one for all kinds.
+# archive_of KIND: an archive is valid for one JDK, one build and one directory. The container image has one for all kinds.
 archive_of() {
-    jdk=$(cksum 2>/dev/null <"${java%/bin/java}/release" | cut -d ' ' -f 1)
-    if [ -e "$home/rollcall-$jdk.jsa" ]; then echo "$home/rollcall-$jdk.jsa"; else echo "$home/rollcall-$1-$jdk.jsa"; fi
+    image=$home/rollcall-$(cksum 2>/dev/null <"${java%/bin/java}/release" | cut -d ' ' -f 1).jsa
+    if [ -e "$image" ]; then echo "$image"; else echo "$home/rollcall-$1-$(echo "$image" | cksum | cut -d ' ' -f 1).jsa"; fi
 }
 
 create_all_archives() {

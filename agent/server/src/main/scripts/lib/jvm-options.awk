@@ -83,6 +83,8 @@ END {
     }
     # With less inlining, C2 needs half of the CPU time and less memory.
     add("FreqInlineSize=80 InlineSmallCode=800")
+    # The table of interned strings grows when it is full; an agent has about 7,000.
+    add("StringTableSize=8192")
     # The C library keeps what the compilers and SQLite have freed, unless it is trimmed.
     if (can_trim()) add("TrimNativeHeapInterval=5000")
     # Compiler threads give way to those that serve requests. The JVM warns users other than root about the policy.
