@@ -259,12 +259,10 @@ public final class MemberBackend implements Backend, AutoCloseable {
         return stream;
     }
 
-    private static final class RefusedStream implements ServedStream {
-        private final StreamSink sink;
-        private boolean ended;
+    private static final class RefusedStream extends ServedStream {
 
         RefusedStream(StreamSink sink) {
-            this.sink = sink;
+super(sink);
         }
 
         @Override
@@ -275,24 +273,6 @@ public final class MemberBackend implements Backend, AutoCloseable {
         @Override
         public void halfClose() {
             // The error is already scheduled.
-        }
-
-        @Override
-        public void cancel() {
-            ended = true;
-        }
-
-        @Override
-        public void end(@Nullable EtcdException error) {
-            if (!ended) {
-                ended = true;
-                sink.end(error);
-            }
-        }
-
-        @Override
-        public boolean ended() {
-            return ended;
         }
     }
 

@@ -1,14 +1,40 @@
 package dev.rollcall.agent.etcd.common;
 
 import dev.rollcall.agent.call.StreamCall;
+import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.storage.api.EtcdException;
 import org.jspecify.annotations.Nullable;
 
-/** A stream served by this member. Used on its event loop. */
-public interface ServedStream extends StreamCall {
+/** A stream served by this member. It ends once: the client cancels it, or the member ends it. Used on its event loop. */
+public abstract class ServedStream implements StreamCall {
+    protected final StreamSink sink;
+    private boolean ended;
+
+    protected ServedStream(StreamSink sink) {
+        this.sink = sink;
+    }
+
+    /** Releases the resources of the stream. Called once, when it has ended. */
+    protected void release() {}
+
+    @Override
+    public final void cancel() {
+        if (!ended) {
+            ended = true;
+            release();
+        }
+    }
+
     /** Releases all resources and ends the stream, with an error or without. Has no effect on an ended stream. */
-    void end(@Nullable EtcdException error);
+    public final void end(@Nullable EtcdException error) {
+        if (!ended) {
+            cancel();
+            sink.end(error);
+        }
+    }
 
     /** Whether the client or this member has ended the stream. */
-    boolean ended();
+    public final boolean ended() {
+        return ended;
+    }
 }

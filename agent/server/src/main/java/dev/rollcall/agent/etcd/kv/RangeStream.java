@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * equal the response of Range. If the keys are not sorted by key, there is only one part. Follows etcd v3.7, {@code
  * v3rpc/key.go} and {@code v3_server.go}.
  */
-public final class RangeStream implements ServedStream {
+public final class RangeStream extends ServedStream {
     /** Number of keys in the first part. Later parts are adjusted towards {@link #PART_BYTES}. */
     private static final int FIRST_KEYS = 10;
 
@@ -52,14 +52,12 @@ public final class RangeStream implements ServedStream {
     private final ReadWorkers workers;
     private final ResponseHeaders headers;
     private final long timeoutMs;
-    private final StreamSink sink;
     private RangeRequest next = RangeRequest.getDefaultInstance();
     private long remaining;
     private long count;
     private long revision;
     private int keys = FIRST_KEYS;
     private boolean requested;
-    private boolean ended;
 
     public RangeStream(
             Context loop,
@@ -70,6 +68,7 @@ public final class RangeStream implements ServedStream {
             EtcdLimits limits,
             CallContext context,
             StreamSink sink) {
+super(sink);
         this.loop = loop;
         this.store = parts.store();
         this.readIndex = parts.readIndex();
@@ -78,12 +77,11 @@ public final class RangeStream implements ServedStream {
         this.workers = workers;
         this.headers = headers;
         this.timeoutMs = limits.timeoutMs(context.timeoutMs());
-        this.sink = sink;
     }
 
     @Override
     public void message(byte[] message) {
-        if (ended || requested) {
+        if (ended() || requested) {
             return;
         }
         requested = true;
@@ -117,7 +115,7 @@ public final class RangeStream implements ServedStream {
     }
 
     private void readNext() {
-        if (ended) {
+        if (ended()) {
             return;
         }
         if (!sink.writable()) {
@@ -149,7 +147,7 @@ public final class RangeStream implements ServedStream {
     /** Continues with the result, unless the stream has ended. A failure ends the stream. */
     private <T> void then(Future<T> result, Consumer<T> step) {
         result.onComplete(done -> {
-            if (ended) {
+            if (ended()) {
                 return;
             }
             if (done.succeeded()) {
@@ -211,23 +209,5 @@ public final class RangeStream implements ServedStream {
     @Override
     public void halfClose() {
         // A client sends only one request.
-    }
-
-    @Override
-    public void cancel() {
-        ended = true;
-    }
-
-    @Override
-    public void end(@Nullable EtcdException error) {
-        if (!ended) {
-            ended = true;
-            sink.end(error);
-        }
-    }
-
-    @Override
-    public boolean ended() {
-        return ended;
     }
 }

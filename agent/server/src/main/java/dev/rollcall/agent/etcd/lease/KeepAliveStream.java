@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * One LeaseKeepAlive call. Renewals start when they arrive, and responses are sent in the same order. An unknown lease
  * has TTL 0. If the outcome of a renewal is unknown, the stream ends, so that the client retries.
  */
-final class KeepAliveStream implements ServedStream {
+final class KeepAliveStream extends ServedStream {
     /** Estimated memory of a pending renewal, from the layout of its objects. */
     private static final int RENEWAL_BYTES = 200;
 
@@ -45,12 +45,10 @@ final class KeepAliveStream implements ServedStream {
     private final ResponseHeaders headers;
     private final LongSupplier revision;
     private final int pendingMax;
-    private final StreamSink sink;
     private final OpenStreams openStreams;
     private final ArrayDeque<Renewal> pending = new ArrayDeque<>();
     private boolean halfClosed;
     private boolean awaitingWritable;
-    private boolean ended;
 
     /** @param access throws if the client may not renew the lease with this id */
     KeepAliveStream(
@@ -61,19 +59,19 @@ final class KeepAliveStream implements ServedStream {
             int pendingMax,
             OpenStreams openStreams,
             StreamSink sink) {
+super(sink);
         this.clock = clock;
         this.access = access;
         this.headers = headers;
         this.revision = revision;
         this.pendingMax = pendingMax;
-        this.sink = sink;
         this.openStreams = openStreams;
         openStreams.keepAliveStreams.increment();
     }
 
     @Override
     public void message(byte[] message) {
-        if (ended) {
+        if (ended()) {
             return;
         }
         if (pending.size() >= pendingMax || !openStreams.reserve(RENEWAL_BYTES)) {
@@ -95,7 +93,7 @@ final class KeepAliveStream implements ServedStream {
     }
 
     private void sendResponses() {
-        while (!ended && !pending.isEmpty()) {
+        while (!ended() && !pending.isEmpty()) {
             Renewal renewal = pending.element();
             AsyncResult<Long> ttl = renewal.ttl;
             if (ttl == null) {
@@ -139,25 +137,9 @@ final class KeepAliveStream implements ServedStream {
     }
 
     @Override
-    public void cancel() {
-        if (!ended) {
-            ended = true;
+    protected void release() {
             openStreams.keepAliveStreams.decrement();
             openStreams.release((long) pending.size() * RENEWAL_BYTES);
             pending.clear();
-        }
-    }
-
-    @Override
-    public void end(@Nullable EtcdException error) {
-        if (!ended) {
-            cancel();
-            sink.end(error);
-        }
-    }
-
-    @Override
-    public boolean ended() {
-        return ended;
     }
 }

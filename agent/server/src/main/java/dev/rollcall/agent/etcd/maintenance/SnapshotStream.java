@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * One Snapshot call: sends a snapshot of the state in pieces of 32 KiB and then the SHA-256 of all data, at the speed
  * of the client. Format of etcd v3.6, {@code v3rpc/maintenance.go}.
  */
-final class SnapshotStream implements ServedStream {
+final class SnapshotStream extends ServedStream {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotStream.class);
     private static final int PIECE_BYTES = 32 << 10;
     /** Size of a read from disk. */
@@ -28,30 +28,28 @@ final class SnapshotStream implements ServedStream {
 
     private final Vertx vertx;
     private final StateSnapshots copies;
-    private final StreamSink sink;
     private final MessageDigest sha = sha256();
     private StateSnapshots.@Nullable Snapshot snapshot;
     private long sent;
     private boolean requested;
     private boolean reading;
-    private boolean ended;
 
     SnapshotStream(Vertx vertx, StateSnapshots copies, StreamSink sink) {
+super(sink);
         this.vertx = vertx;
         this.copies = copies;
-        this.sink = sink;
     }
 
     @Override
     public void message(byte[] message) {
-        if (ended || requested) {
+        if (ended() || requested) {
             return;
         }
         requested = true;
         copies.save().onComplete(made -> {
             if (made.failed()) {
                 end(Failures.asEtcd(made.cause()));
-            } else if (ended) {
+            } else if (ended()) {
                 close(made.result());
             } else {
                 snapshot = made.result();
@@ -62,7 +60,7 @@ final class SnapshotStream implements ServedStream {
 
     private void readNext() {
         StateSnapshots.Snapshot from = snapshot;
-        if (ended || from == null) {
+        if (ended() || from == null) {
             return;
         }
         if (!sink.writable()) {
@@ -86,7 +84,7 @@ final class SnapshotStream implements ServedStream {
                         false)
                 .onComplete(read -> {
                     reading = false;
-                    if (ended) {
+                    if (ended()) {
                         close(from);
                     } else if (read.failed()) {
                         end(Failures.asEtcd(read.cause()));
@@ -130,26 +128,12 @@ final class SnapshotStream implements ServedStream {
     }
 
     @Override
-    public void cancel() {
-        ended = true;
+    protected void release() {
         StateSnapshots.Snapshot open = snapshot;
         snapshot = null;
         if (open != null && !reading) {
             close(open);
         }
-    }
-
-    @Override
-    public void end(@Nullable EtcdException error) {
-        if (!ended) {
-            cancel();
-            sink.end(error);
-        }
-    }
-
-    @Override
-    public boolean ended() {
-        return ended;
     }
 
     private static MessageDigest sha256() {

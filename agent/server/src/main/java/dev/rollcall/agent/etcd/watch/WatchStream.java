@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Responses to the client's own requests are sent even if the client reads slowly, up to a limit. Events are sent
  * only while it reads.
  */
-public final class WatchStream implements ServedStream {
+public final class WatchStream extends ServedStream {
     /** Watch id in responses that belong to no single watcher: a failed creation, or the progress of all watchers. */
     private static final long NO_WATCHER = -1;
 
@@ -60,7 +60,6 @@ public final class WatchStream implements ServedStream {
     private final ResponseHeaders headers;
     private final ReadIndex readIndex;
     private final EtcdLimits limits;
-    private final StreamSink sink;
     private final OpenStreams openStreams;
     private final Access access;
     private final CallContext context;
@@ -71,7 +70,6 @@ public final class WatchStream implements ServedStream {
     private long nextId;
     private int unreadResponses;
     private boolean awaitingWritable;
-    private boolean ended;
     private @Nullable Long progressTimer;
 
     public WatchStream(
@@ -84,6 +82,7 @@ public final class WatchStream implements ServedStream {
             Access access,
             CallContext context,
             StreamSink sink) {
+super(sink);
         this.access = access;
         this.context = context;
         this.checked = access.state();
@@ -92,7 +91,6 @@ public final class WatchStream implements ServedStream {
         this.hub = hub;
         this.headers = headers;
         this.limits = limits;
-        this.sink = sink;
         this.openStreams = openStreams;
         openStreams.watchStreams.increment();
         hub.opened(this);
@@ -100,7 +98,7 @@ public final class WatchStream implements ServedStream {
 
     @Override
     public void message(byte[] message) {
-        if (ended) {
+        if (ended()) {
             return;
         }
         try {
@@ -154,7 +152,7 @@ public final class WatchStream implements ServedStream {
         watchers.put(watcher.id(), watcher);
         openStreams.watchers.increment();
         sendControl(response(published, watcher.id()).setCreated(true));
-        if (ended) {
+        if (ended()) {
             return;
         }
         if (watcher.next > published) {
@@ -328,12 +326,12 @@ public final class WatchStream implements ServedStream {
 
     /** Whether the client is ready for events. */
     boolean writable() {
-        return !ended && sink.writable();
+        return !ended() && sink.writable();
     }
 
     /** Notifies the hub when the client reads again. */
     void awaitWritable() {
-        if (!ended && !awaitingWritable) {
+        if (!ended() && !awaitingWritable) {
             awaitingWritable = true;
             sink.onWritable(() -> {
                 awaitingWritable = false;
@@ -347,7 +345,7 @@ public final class WatchStream implements ServedStream {
     }
 
     private void sendControl(WatchResponse.Builder response) {
-        if (ended) {
+        if (ended()) {
             return;
         }
         unreadResponses = sink.writable() ? 0 : unreadResponses + 1;
@@ -364,9 +362,7 @@ public final class WatchStream implements ServedStream {
     }
 
     @Override
-    public void cancel() {
-        if (!ended) {
-            ended = true;
+    protected void release() {
             hub.closed(this);
             watchers.values().forEach(hub::remove);
             watchers.values().forEach(this::unregister);
@@ -375,19 +371,5 @@ public final class WatchStream implements ServedStream {
             if (progressTimer != null) {
                 vertx.cancelTimer(progressTimer);
             }
-        }
-    }
-
-    @Override
-    public void end(@Nullable EtcdException error) {
-        if (!ended) {
-            cancel();
-            sink.end(error);
-        }
-    }
-
-    @Override
-    public boolean ended() {
-        return ended;
     }
 }
