@@ -74,11 +74,8 @@ public sealed interface CheckAction {
         private static final int MAX_HEADERS = 32;
         private static final int MAX_TEXT = 8_192;
         private static final Pattern TOKEN = Pattern.compile("[!#$%&'*+.^_`|~0-9A-Za-z-]{1,128}");
-        /** Scheme, host, port and the rest. User information is not supported. */
-        private static final Pattern URL = Pattern.compile("(?i)(https?)://"
-                + "(\\[[^\\]/?#]*\\]|[^\\[\\]:/?#@]+)" // host
-                + "(?::(\\d{0,5}))?" // port
-                + "(?:[/?#][^\\s\\p{Cntrl}]*)?"); // path, query, fragment
+        /** Scheme, authority, and path, query or fragment. User information is not supported. */
+        private static final Pattern URL = Pattern.compile("(?i)(https?)://([^/?#@]+)([/?#][^\\s\\p{Cntrl}]*|)");
 
         public Http {
             url = requireUrl(url);
@@ -148,19 +145,15 @@ public sealed interface CheckAction {
             if (url.length() > MAX_URL || !parts.matches()) {
                 throw invalid(url);
             }
-            String port = parts.group(3) == null ? "" : parts.group(3);
-            String host;
             try {
-                host = HostPort.requireHost(
-                        "host", Authority.parse(parts.group(2)).host());
-                if (!port.isEmpty()) {
-                    HostPort.requirePort("port", Integer.parseInt(port));
-                }
-            } catch (InvalidServiceException | IllegalArgumentException invalidHost) {
+                Authority given = Authority.parse(parts.group(2));
+                int port = given.port() == Authority.NO_PORT ? Authority.NO_PORT : given.requirePort().port();
+                String host = HostPort.requireHost("host", given.host());
+                String authority = host.equals(given.host()) ? parts.group(2) : new Authority(host, port).toString();
+                return parts.group(1).toLowerCase(Locale.ROOT) + "://" + authority + parts.group(3);
+            } catch (InvalidServiceException | IllegalArgumentException invalidAuthority) {
                 throw invalid(url);
             }
-            String urlHost = host.indexOf(':') >= 0 ? parts.group(2) : host;
-            return parts.group(1).toLowerCase(Locale.ROOT) + "://" + urlHost + url.substring(parts.end(2));
         }
     }
 
