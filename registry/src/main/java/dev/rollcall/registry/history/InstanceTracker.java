@@ -20,39 +20,41 @@ final class InstanceTracker {
     private final Map<String, Known> instances = new HashMap<>();
 
     /**
-     * The parts of an instance record that events are derived from.
+     * What the store knows about the key of an instance record.
      *
      * @param revision revision of the last change
-     * @param definition hash of the attributes that are rarely of interest
      * @param lease id of the attached lease, 0 for none
      */
+    private record KeyVersion(long createRevision, long revision, long lease) {}
+
+    /**
+     * The parts of an instance record that events are derived from.
+     *
+     * @param definition hash of the attributes that are rarely of interest
+     */
     private record Known(
-            long createRevision,
-            long revision,
+            KeyVersion key,
             String service,
             String id,
             String address,
             Status status,
             AgentIdentity agent,
             int definition,
-            String reason,
-            long lease) {
+            String reason) {
         static Known of(Pair pair, Instance instance) {
             return new Known(
-                    pair.createRevision(),
-                    pair.modRevision(),
+new KeyVersion(pair.createRevision(), pair.modRevision(), pair.lease()),
                     instance.service(),
                     instance.id(),
                     instance.hostPort(),
                     instance.status(),
                     instance.agent(),
                     Objects.hash(instance.zone(), instance.weight(), instance.tags(), instance.meta()),
-                    instance.details().reason(),
-                    pair.lease());
+                    instance.details().reason());
         }
 
         InstanceChange change(EventType type, String why) {
-            return new InstanceChange(revision, service, id, address, type, status, agent.id(), why);
+            return new InstanceChange(key.revision(), service, id, address, type, status, agent.id(), why);
         }
 
         InstanceChange removal(long atRevision) {
@@ -87,7 +89,7 @@ final class InstanceTracker {
         Pair pair = change.pair();
         if (change.deleted()) {
             Known removed = instances.remove(pair.key());
-            return removed == null ? null : observed(removed.removal(pair.modRevision()), removed.lease());
+            return removed == null ? null : observed(removed.removal(pair.modRevision()), removed.key().lease());
         }
         Instance instance = decode(pair);
         if (instance == null) {
@@ -129,7 +131,7 @@ final class InstanceTracker {
         return position.revision() > 0
                 && position.partial() == 0
                 && position.instances() == size()
-                && instances.values().stream().allMatch(known -> known.revision() <= position.revision());
+                && instances.values().stream().allMatch(known -> known.key().revision() <= position.revision());
     }
 
     /**
@@ -144,10 +146,10 @@ final class InstanceTracker {
         for (Map.Entry<String, Known> entry : instances.entrySet()) {
             Known now = entry.getValue();
             InstanceChange last = recorded.get(entry.getKey());
-            if (now.revision() <= position.revision() || (last != null && last.revision() >= now.revision())) {
+            if (now.key().revision() <= position.revision() || (last != null && last.revision() >= now.key().revision())) {
                 continue;
             }
-            if (now.createRevision() > position.revision()) {
+            if (now.key().createRevision() > position.revision()) {
                 changes.add(now.change(EventType.REGISTERED, now.reason()));
             } else if (last == null || last.status() != now.status()) {
                 changes.add(now.change(EventType.of(now.status()), now.reason()));

@@ -11,9 +11,7 @@ import java.util.stream.Stream;
  * @param id in hexadecimal
  * @param name empty for a member that was never started
  * @param responds whether it responded to the agent that returned the list
- * @param applied index of the last applied entry; 0 if it does not respond
- * @param store sizes of its store; all 0 if it does not respond
- * @param errors errors that it reports, such as alarms
+ * @param status all 0 and empty if it does not respond
  */
 record ListedMember(
         String id,
@@ -21,11 +19,17 @@ record ListedMember(
         boolean learner,
         boolean leader,
         boolean responds,
-        long applied,
-        StoreSize store,
-        List<String> errors,
+        Status status,
         List<String> peerUrls,
         List<String> clientUrls) {
+
+    /**
+     * What a member reports about itself.
+     *
+     * @param applied index of the last applied entry
+     * @param errors such as alarms
+     */
+    record Status(long applied, StoreSize store, List<String> errors) {}
 
     /** Size of a store, the part in use and the maximum size. */
     record StoreSize(long bytes, long inUseBytes, long quotaBytes) {}
@@ -41,9 +45,9 @@ record ListedMember(
                 "learner".equals(member.getString("role")),
                 Boolean.TRUE.equals(member.getValue("leader")),
                 member.getValue("term") != null,
-                number(member, "applied"),
+                new Status(number(member, "applied"),
                 new StoreSize(number(member, "dbSize"), number(member, "dbSizeInUse"), number(member, "dbQuota")),
-                strings(member, "errors"),
+                strings(member, "errors")),
                 urls(member, "peerUrls"),
                 urls(member, "clientUrls"));
     }

@@ -81,9 +81,9 @@ final class MemberChecks {
             return CheckOutcome.skipped("data", "no member responds");
         }
         List<Finding> findings = new ArrayList<>();
-        long newest = responding.stream().mapToLong(ListedMember::applied).max().orElse(0);
+        long newest = responding.stream().mapToLong(member -> member.status().applied()).max().orElse(0);
         for (ListedMember member : responding) {
-            long behind = newest - member.applied();
+            long behind = newest - member.status().applied();
             if (behind > MAX_LAG) {
                 findings.add(new Finding(
                         member.label() + " is " + behind + " entries behind",
@@ -116,7 +116,7 @@ final class MemberChecks {
     static CheckOutcome alarms(ClusterReport report) {
         Set<Finding> findings = new LinkedHashSet<>();
         for (ListedMember member : report.members()) {
-            for (String error : member.errors()) {
+            for (String error : member.status().errors()) {
                 Matcher alarm = ALARM.matcher(error);
                 if (alarm.find()) {
                     findings.add(alarm(
@@ -151,20 +151,20 @@ final class MemberChecks {
     static CheckOutcome space(ClusterReport report) {
         List<Finding> findings = new ArrayList<>();
         ListedMember largest = report.members().stream()
-                .max(Comparator.comparingLong(member -> member.store().bytes()))
+                .max(Comparator.comparingLong(member -> member.status().store().bytes()))
                 .orElse(null);
-        if (largest == null || largest.store().bytes() == 0) {
+        if (largest == null || largest.status().store().bytes() == 0) {
             return CheckOutcome.skipped("space", "no member responds");
         }
-        if (largest.store().quotaBytes() > 0
-                && largest.store().bytes() > FULL * largest.store().quotaBytes()) {
+        if (largest.status().store().quotaBytes() > 0
+                && largest.status().store().bytes() > FULL * largest.status().store().quotaBytes()) {
             findings.add(new Finding(
                     "the store of " + largest.label() + " has "
-                            + size(largest.store().bytes()) + " of at most "
-                            + size(largest.store().quotaBytes()) + ", then writes are refused",
-                    largest.store().inUseBytes() < FULL * largest.store().bytes()
+                            + size(largest.status().store().bytes()) + " of at most "
+                            + size(largest.status().store().quotaBytes()) + ", then writes are refused",
+                    largest.status().store().inUseBytes() < FULL * largest.status().store().bytes()
                             ? "run 'etcdctl defrag --cluster': "
-                                    + size(largest.store().inUseBytes()) + " are in use"
+                                    + size(largest.status().store().inUseBytes()) + " are in use"
                             : "delete keys that are not needed, or raise --quota-backend-bytes on all members"));
         }
         report.agents().forEach((name, agent) -> {
@@ -184,7 +184,7 @@ final class MemberChecks {
                         "delete keys that are not needed, or give all members more memory (-Xmx)"));
             }
         });
-        return CheckOutcome.of("space", "the store has " + size(largest.store().bytes()), findings);
+        return CheckOutcome.of("space", "the store has " + size(largest.status().store().bytes()), findings);
     }
 
     private static String size(long bytes) {
