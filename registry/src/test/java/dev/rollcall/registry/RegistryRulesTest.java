@@ -29,6 +29,12 @@ class RegistryRulesTest {
                     "org.pcollections..",
                     "java..");
 
+    @ArchTest
+    static final ArchRule PUBLIC_APIS_ONLY = noClasses()
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage("io.vertx..impl..", "io.vertx..internal..", "io.netty..internal..");
+
     /** Gateways without Micrometer must be able to load all other classes. */
     @ArchTest
     static final ArchRule MICROMETER_IS_OPTIONAL = noClasses()

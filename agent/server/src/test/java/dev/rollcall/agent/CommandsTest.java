@@ -1,5 +1,6 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.config.Version;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -349,7 +350,8 @@ class CommandsTest {
         assertEquals(0, run("--name", "x", "--help"));
         assertTrue(stdout().contains("--initial-cluster "));
         assertEquals(0, run("--version"));
-        assertEquals("rollcall 0.1.0\netcd API 3.7.1\n", stdout());
+        assertTrue(Version.ROLLCALL.matches("\\d+\\.\\d+\\.\\d+.*"), Version.ROLLCALL);
+        assertEquals("rollcall " + Version.ROLLCALL + "\netcd API 3.7.1\n", stdout());
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.tls;
 
+import static org.awaitility.Awaitility.await;
 import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -233,16 +234,10 @@ class TlsCredentialsTest {
         TlsSettings.KeyFiles issued = certificates.issue("server", Use.SERVER, HOSTS, TestCertificates.valid(-1, 1));
         TlsCredentials expiring = server(issued, TlsSettings.Verification.OF_SERVERS, null);
         TlsCredentials user = client(null);
-        boolean accepted = true;
-        while (accepted && Instant.now().isBefore(now.plusSeconds(30))) {
+        await().pollInSameThread().atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
             user.refresh();
-            try {
-                connect(user, expiring, "n1.example");
-            } catch (SSLException e) {
-                accepted = false;
-            }
-        }
-        assertFalse(accepted);
+            assertThrows(SSLException.class, () -> connect(user, expiring, "n1.example"));
+        });
     }
 
     /** A resumed TLS session would skip the verification. */

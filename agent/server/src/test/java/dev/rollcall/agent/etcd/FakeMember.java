@@ -355,11 +355,6 @@ public final class FakeMember
         return () -> listeners.remove(listener);
     }
 
-    /** Calls the listeners as if a revision had been published. */
-    public void wakeListeners() {
-        listeners.forEach(Runnable::run);
-    }
-
     @Override
     public KvStore kv() {
         return state.kv();

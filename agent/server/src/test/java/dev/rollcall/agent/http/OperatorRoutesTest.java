@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http;
 
+import dev.rollcall.agent.config.Version;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -249,10 +250,10 @@ class OperatorRoutesTest {
     @Test
     void returnsVersions() throws Exception {
         assertEquals(
-                "{\"etcdserver\":\"3.7.1\",\"etcdcluster\":\"3.7.0\",\"storage\":\"3.7.0\",\"rollcall\":\"0.1.0\"}",
+                "{\"etcdserver\":\"3.7.1\",\"etcdcluster\":\"3.7.0\",\"storage\":\"3.7.0\",\"rollcall\":\"" + Version.ROLLCALL + "\"}",
                 member.get("/version").body());
         assertEquals(
-                "{\"etcdserver\":\"3.6.1\",\"etcdcluster\":\"3.6.0\",\"rollcall\":\"0.1.0\"}",
+                "{\"etcdserver\":\"3.6.1\",\"etcdcluster\":\"3.6.0\",\"rollcall\":\"" + Version.ROLLCALL + "\"}",
                 client.get("/version").body(),
                 "a client agent returns the version of its member");
     }
