@@ -1,5 +1,9 @@
 package dev.rollcall.agent.client;
 
+import org.junit.jupiter.api.extension.ExtendWith;
+import io.vertx.junit5.VertxTestContext;
+import io.vertx.junit5.VertxExtension;
+import io.vertx.junit5.Checkpoint;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -37,6 +41,24 @@ class EtcdClientTest {
     @AfterEach
     void close() {
         server.close();
+    }
+
+    /** The example in the README of the client. */
+    @Test
+    @ExtendWith(VertxExtension.class)
+    void watchSeesPutsWithAndWithoutLease(VertxTestContext test) {
+        Checkpoint events = test.checkpoint(2);
+        Checkpoint read = test.checkpoint();
+        client.watch("config/", event -> events.flag())
+                .opened()
+                .compose(opened -> client.put("config/color", "blue"))
+                .compose(done -> client.lease(Duration.ofSeconds(10)))
+                .compose(lease -> client.put("config/owner", "me", lease.id()))
+                .compose(done -> client.get("config/color"))
+                .onComplete(test.succeeding(pair -> {
+                    test.verify(() -> assertEquals("blue", pair.orElseThrow().getValue().toStringUtf8()));
+                    read.flag();
+                }));
     }
 
     @Test
