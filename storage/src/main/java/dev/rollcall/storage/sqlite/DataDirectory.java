@@ -66,7 +66,7 @@ public final class DataDirectory implements AutoCloseable {
      * Locks the directory, and creates it if necessary.
      *
      * @throws DataDirectoryException if it cannot be used; the message says why
-     * @throws DamagedException if {@code log.db} is damaged
+     * @throws DamagedFileException if {@code log.db} is damaged
      */
     public static DataDirectory open(Path directory) {
         Path path = prepare(directory);

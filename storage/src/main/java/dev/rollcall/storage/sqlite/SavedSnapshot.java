@@ -96,7 +96,7 @@ public final class SavedSnapshot {
      * Reads the whole snapshot and verifies all checksums.
      *
      * @throws IOException if it cannot be read
-     * @throws DamagedException if a checksum does not match
+     * @throws DamagedFileException if a checksum does not match
      * @throws DataDirectoryException if it is not a state file
      */
     public Summary summary() throws IOException {
@@ -126,7 +126,7 @@ public final class SavedSnapshot {
      * @param owner the member and its cluster
      * @param members members of the new cluster; they replace those in the snapshot
      * @throws IOException if the directory is in use or cannot be written, or the snapshot cannot be read
-     * @throws DamagedException if a checksum does not match
+     * @throws DamagedFileException if a checksum does not match
      */
     public StateMeta restore(Path directory, MemberIdentity owner, List<MemberRow> members) throws IOException {
         Path target = directory.toAbsolutePath();

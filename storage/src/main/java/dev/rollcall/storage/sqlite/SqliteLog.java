@@ -167,7 +167,7 @@ public final class SqliteLog implements LogStore, AutoCloseable {
      * Reads and verifies the whole log. Before {@link #start}.
      *
      * @param inFile position of the state file
-     * @throws DamagedException if a checksum does not match, entries are missing, the log ends before the commit index
+     * @throws DamagedFileException if a checksum does not match, entries are missing, the log ends before the commit index
      *     or the state file, begins after the state file, or does not match its term
      */
     public RecoveredLog recover(StateMeta inFile) {

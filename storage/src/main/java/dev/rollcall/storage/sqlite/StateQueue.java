@@ -49,7 +49,7 @@ final class StateQueue {
     private final long idleNanos;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition work = lock.newCondition();
-    private final Condition room = lock.newCondition();
+    private final Condition notFull = lock.newCondition();
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
     private long waitingRows;
     private long bytes;
@@ -100,7 +100,7 @@ final class StateQueue {
                 onCongestion.run();
             }
             while (!closed && full(size)) {
-                room.awaitUninterruptibly();
+                notFull.awaitUninterruptibly();
             }
             if (closed) {
                 throw new IllegalStateException("the state writer has stopped");
@@ -259,7 +259,7 @@ final class StateQueue {
             bytes -= takenBytes;
             takenBytes = 0;
             takenBatches = 0;
-            room.signalAll();
+            notFull.signalAll();
         } finally {
             lock.unlock();
         }
@@ -283,7 +283,7 @@ final class StateQueue {
             closed = true;
             onCongestion.run();
             work.signal();
-            room.signalAll();
+            notFull.signalAll();
         } finally {
             lock.unlock();
         }

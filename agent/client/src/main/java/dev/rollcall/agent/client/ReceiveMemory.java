@@ -7,7 +7,7 @@ import java.util.Queue;
 import java.util.Set;
 
 /**
- * Limits the memory of responses that are being received, over all calls of a client. Large messages wait until there is room for
+ * Limits the memory of responses that are being received, over all calls of a client. Large messages wait until there is memory for
  * them, in the order of their arrival. A call that waits, or whose receiver is slow, holds up to one window of HTTP/2, so their
  * number is limited too. Thread-safe.
  */
@@ -23,7 +23,7 @@ final class ReceiveMemory {
 
     /** A call. Each method runs on another thread than that of the call. */
     interface Receiver {
-        /** There is room for the message now. */
+        /** There is memory for the message now. */
         void granted();
 
         /** Ends the call, because too many others are waiting or slow. */

@@ -67,7 +67,7 @@ public final class Quota {
         if (costBytes == 0) {
             return;
         }
-        // SpaceAlarm raises the alarm for a short disk, which needs a leader. Refuse writes before that too.
+        // NoSpaceAlarm raises the alarm for a short disk, which needs a leader. Refuse writes before that too.
         if (info.shortOfSpace() || store.alarms().raised(AlarmType.NOSPACE)) {
             throw EtcdError.NO_SPACE.exception();
         }

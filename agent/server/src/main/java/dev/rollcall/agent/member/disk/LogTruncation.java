@@ -29,7 +29,7 @@ public final class LogTruncation implements RaftComponent {
     private long lastTruncateNanos;
     private long checkpointRequestedNanos = System.nanoTime() - REQUEST_INTERVAL_NANOS;
 
-    /** @param keepsAbove {@code SqliteSnapshots.keepsLogAbove} */
+    /** @param keepsAbove {@code SqliteSnapshots.retainedLogIndex} */
     public LogTruncation(
             AgentConfig.Snapshots limits,
             SqliteLog log,
