@@ -1,6 +1,5 @@
 package dev.rollcall.agent;
 
-import dev.rollcall.agent.config.Version;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -10,6 +9,7 @@ import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
+import dev.rollcall.agent.config.Version;
 import dev.rollcall.agent.config.flags.ConfigLoader;
 import dev.rollcall.agent.etcd.rpc.MemoryBackend;
 import dev.rollcall.agent.etcd.rpc.ServerFixture;

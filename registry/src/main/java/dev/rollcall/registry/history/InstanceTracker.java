@@ -43,7 +43,7 @@ final class InstanceTracker {
             String reason) {
         static Known of(Pair pair, Instance instance) {
             return new Known(
-new KeyVersion(pair.createRevision(), pair.modRevision(), pair.lease()),
+                    new KeyVersion(pair.createRevision(), pair.modRevision(), pair.lease()),
                     instance.service(),
                     instance.id(),
                     instance.hostPort(),
@@ -89,7 +89,10 @@ new KeyVersion(pair.createRevision(), pair.modRevision(), pair.lease()),
         Pair pair = change.pair();
         if (change.deleted()) {
             Known removed = instances.remove(pair.key());
-            return removed == null ? null : observed(removed.removal(pair.modRevision()), removed.key().lease());
+            return removed == null
+                    ? null
+                    : observed(
+                            removed.removal(pair.modRevision()), removed.key().lease());
         }
         Instance instance = decode(pair);
         if (instance == null) {
@@ -146,7 +149,8 @@ new KeyVersion(pair.createRevision(), pair.modRevision(), pair.lease()),
         for (Map.Entry<String, Known> entry : instances.entrySet()) {
             Known now = entry.getValue();
             InstanceChange last = recorded.get(entry.getKey());
-            if (now.key().revision() <= position.revision() || (last != null && last.revision() >= now.key().revision())) {
+            if (now.key().revision() <= position.revision()
+                    || (last != null && last.revision() >= now.key().revision())) {
                 continue;
             }
             if (now.key().createRevision() > position.revision()) {

@@ -147,7 +147,9 @@ public sealed interface CheckAction {
             }
             try {
                 Authority given = Authority.parse(parts.group(2));
-                int port = given.port() == Authority.NO_PORT ? Authority.NO_PORT : given.requirePort().port();
+                int port = given.port() == Authority.NO_PORT
+                        ? Authority.NO_PORT
+                        : given.requirePort().port();
                 String host = HostPort.requireHost("host", given.host());
                 String authority = host.equals(given.host()) ? parts.group(2) : new Authority(host, port).toString();
                 return parts.group(1).toLowerCase(Locale.ROOT) + "://" + authority + parts.group(3);

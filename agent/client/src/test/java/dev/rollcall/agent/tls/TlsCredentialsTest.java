@@ -1,9 +1,7 @@
 package dev.rollcall.agent.tls;
 
-import static org.awaitility.Awaitility.await;
 import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -38,6 +36,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
+import org.awaitility.Awaitility;
 import org.bouncycastle.asn1.ASN1Encodable;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.jspecify.annotations.Nullable;
@@ -234,7 +233,7 @@ class TlsCredentialsTest {
         TlsSettings.KeyFiles issued = certificates.issue("server", Use.SERVER, HOSTS, TestCertificates.valid(-1, 1));
         TlsCredentials expiring = server(issued, TlsSettings.Verification.OF_SERVERS, null);
         TlsCredentials user = client(null);
-        await().pollInSameThread().atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
+        Awaitility.await().pollInSameThread().atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
             user.refresh();
             assertThrows(SSLException.class, () -> connect(user, expiring, "n1.example"));
         });

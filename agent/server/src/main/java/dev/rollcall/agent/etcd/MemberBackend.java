@@ -45,7 +45,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Serves etcd v3 calls on a member that holds the store. Any member accepts any call; requests that need the leader are
@@ -262,7 +261,7 @@ public final class MemberBackend implements Backend, AutoCloseable {
     private static final class RefusedStream extends ServedStream {
 
         RefusedStream(StreamSink sink) {
-super(sink);
+            super(sink);
         }
 
         @Override

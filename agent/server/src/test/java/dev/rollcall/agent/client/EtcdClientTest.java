@@ -1,9 +1,5 @@
 package dev.rollcall.agent.client;
 
-import org.junit.jupiter.api.extension.ExtendWith;
-import io.vertx.junit5.VertxTestContext;
-import io.vertx.junit5.VertxExtension;
-import io.vertx.junit5.Checkpoint;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -17,6 +13,9 @@ import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.KeyValue;
 import io.vertx.core.Future;
+import io.vertx.junit5.Checkpoint;
+import io.vertx.junit5.VertxExtension;
+import io.vertx.junit5.VertxTestContext;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -24,6 +23,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests the client over a connection. */
 class EtcdClientTest {
@@ -56,7 +56,8 @@ class EtcdClientTest {
                 .compose(lease -> client.put("config/owner", "me", lease.id()))
                 .compose(done -> client.get("config/color"))
                 .onComplete(test.succeeding(pair -> {
-                    test.verify(() -> assertEquals("blue", pair.orElseThrow().getValue().toStringUtf8()));
+                    test.verify(() ->
+                            assertEquals("blue", pair.orElseThrow().getValue().toStringUtf8()));
                     read.flag();
                 }));
     }

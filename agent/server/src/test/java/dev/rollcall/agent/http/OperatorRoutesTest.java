@@ -1,12 +1,12 @@
 package dev.rollcall.agent.http;
 
-import dev.rollcall.agent.config.Version;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfigException;
+import dev.rollcall.agent.config.Version;
 import dev.rollcall.agent.config.flags.ConfigLoader;
 import dev.rollcall.agent.http.metrics.Metrics;
 import dev.rollcall.registry.fixture.Await;
@@ -250,7 +250,8 @@ class OperatorRoutesTest {
     @Test
     void returnsVersions() throws Exception {
         assertEquals(
-                "{\"etcdserver\":\"3.7.1\",\"etcdcluster\":\"3.7.0\",\"storage\":\"3.7.0\",\"rollcall\":\"" + Version.ROLLCALL + "\"}",
+                "{\"etcdserver\":\"3.7.1\",\"etcdcluster\":\"3.7.0\",\"storage\":\"3.7.0\",\"rollcall\":\""
+                        + Version.ROLLCALL + "\"}",
                 member.get("/version").body());
         assertEquals(
                 "{\"etcdserver\":\"3.6.1\",\"etcdcluster\":\"3.6.0\",\"rollcall\":\"" + Version.ROLLCALL + "\"}",

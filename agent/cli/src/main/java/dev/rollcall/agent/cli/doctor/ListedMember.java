@@ -45,9 +45,11 @@ record ListedMember(
                 "learner".equals(member.getString("role")),
                 Boolean.TRUE.equals(member.getValue("leader")),
                 member.getValue("term") != null,
-                new Status(number(member, "applied"),
-                new StoreSize(number(member, "dbSize"), number(member, "dbSizeInUse"), number(member, "dbQuota")),
-                strings(member, "errors")),
+                new Status(
+                        number(member, "applied"),
+                        new StoreSize(
+                                number(member, "dbSize"), number(member, "dbSizeInUse"), number(member, "dbQuota")),
+                        strings(member, "errors")),
                 urls(member, "peerUrls"),
                 urls(member, "clientUrls"));
     }

@@ -81,7 +81,10 @@ final class MemberChecks {
             return CheckOutcome.skipped("data", "no member responds");
         }
         List<Finding> findings = new ArrayList<>();
-        long newest = responding.stream().mapToLong(member -> member.status().applied()).max().orElse(0);
+        long newest = responding.stream()
+                .mapToLong(member -> member.status().applied())
+                .max()
+                .orElse(0);
         for (ListedMember member : responding) {
             long behind = newest - member.status().applied();
             if (behind > MAX_LAG) {
@@ -157,12 +160,14 @@ final class MemberChecks {
             return CheckOutcome.skipped("space", "no member responds");
         }
         if (largest.status().store().quotaBytes() > 0
-                && largest.status().store().bytes() > FULL * largest.status().store().quotaBytes()) {
+                && largest.status().store().bytes()
+                        > FULL * largest.status().store().quotaBytes()) {
             findings.add(new Finding(
                     "the store of " + largest.label() + " has "
                             + size(largest.status().store().bytes()) + " of at most "
                             + size(largest.status().store().quotaBytes()) + ", then writes are refused",
-                    largest.status().store().inUseBytes() < FULL * largest.status().store().bytes()
+                    largest.status().store().inUseBytes()
+                                    < FULL * largest.status().store().bytes()
                             ? "run 'etcdctl defrag --cluster': "
                                     + size(largest.status().store().inUseBytes()) + " are in use"
                             : "delete keys that are not needed, or raise --quota-backend-bytes on all members"));
@@ -184,7 +189,8 @@ final class MemberChecks {
                         "delete keys that are not needed, or give all members more memory (-Xmx)"));
             }
         });
-        return CheckOutcome.of("space", "the store has " + size(largest.status().store().bytes()), findings);
+        return CheckOutcome.of(
+                "space", "the store has " + size(largest.status().store().bytes()), findings);
     }
 
     private static String size(long bytes) {

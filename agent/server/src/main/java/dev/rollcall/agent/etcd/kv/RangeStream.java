@@ -68,7 +68,7 @@ public final class RangeStream extends ServedStream {
             EtcdLimits limits,
             CallContext context,
             StreamSink sink) {
-super(sink);
+        super(sink);
         this.loop = loop;
         this.store = parts.store();
         this.readIndex = parts.readIndex();

@@ -59,7 +59,7 @@ final class KeepAliveStream extends ServedStream {
             int pendingMax,
             OpenStreams openStreams,
             StreamSink sink) {
-super(sink);
+        super(sink);
         this.clock = clock;
         this.access = access;
         this.headers = headers;
@@ -138,8 +138,8 @@ super(sink);
 
     @Override
     protected void release() {
-            openStreams.keepAliveStreams.decrement();
-            openStreams.release((long) pending.size() * RENEWAL_BYTES);
-            pending.clear();
+        openStreams.keepAliveStreams.decrement();
+        openStreams.release((long) pending.size() * RENEWAL_BYTES);
+        pending.clear();
     }
 }

@@ -7,7 +7,6 @@ import dev.rollcall.agent.config.Version;
 import dev.rollcall.agent.etcd.common.Failures;
 import dev.rollcall.agent.etcd.common.ServedStream;
 import dev.rollcall.agent.member.api.StateSnapshots;
-import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.SnapshotResponse;
 import io.vertx.core.Vertx;
 import java.security.MessageDigest;
@@ -35,7 +34,7 @@ final class SnapshotStream extends ServedStream {
     private boolean reading;
 
     SnapshotStream(Vertx vertx, StateSnapshots copies, StreamSink sink) {
-super(sink);
+        super(sink);
         this.vertx = vertx;
         this.copies = copies;
     }

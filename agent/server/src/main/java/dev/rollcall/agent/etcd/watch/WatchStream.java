@@ -82,7 +82,7 @@ public final class WatchStream extends ServedStream {
             Access access,
             CallContext context,
             StreamSink sink) {
-super(sink);
+        super(sink);
         this.access = access;
         this.context = context;
         this.checked = access.state();
@@ -363,13 +363,13 @@ super(sink);
 
     @Override
     protected void release() {
-            hub.closed(this);
-            watchers.values().forEach(hub::remove);
-            watchers.values().forEach(this::unregister);
-            openStreams.watchStreams.decrement();
-            watchers.clear();
-            if (progressTimer != null) {
-                vertx.cancelTimer(progressTimer);
-            }
+        hub.closed(this);
+        watchers.values().forEach(hub::remove);
+        watchers.values().forEach(this::unregister);
+        openStreams.watchStreams.decrement();
+        watchers.clear();
+        if (progressTimer != null) {
+            vertx.cancelTimer(progressTimer);
+        }
     }
 }
