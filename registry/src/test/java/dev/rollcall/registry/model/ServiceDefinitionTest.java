@@ -133,7 +133,7 @@ class ServiceDefinitionTest {
                 "check 'ftp://x' is not valid: use http://host:port/path, https://.., tcp://host:port, tls://host:port,"
                         + " grpc://host:port/service or grpcs://..",
                 () -> CheckAction.parse("ftp://x"));
-        assertRejected("'db' is not host:port", () -> CheckAction.parse("tcp://db"));
+        assertRejected("'db' is not host:port: the port is missing", () -> CheckAction.parse("tcp://db"));
         assertRejected("'db:x' is not host:port: the port must be a number", () -> CheckAction.parse("tcp://db:x"));
         assertRejected(
                 "check rise 0 is out of range: use 1 to 100",

@@ -43,7 +43,7 @@ public record Endpoint(String host, int port, boolean tls) {
             Authority authority = Authority.parse(rest).requirePort();
             return new Endpoint(authority.host(), authority.port(), tls);
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("endpoint " + text + ": expected host:port: " + e.getMessage(), e);
+            throw new IllegalArgumentException("endpoint " + text + ": expected host:port, but " + e.getMessage(), e);
         }
     }
 

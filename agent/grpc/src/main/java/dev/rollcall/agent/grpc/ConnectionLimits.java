@@ -1,5 +1,6 @@
 package dev.rollcall.agent.grpc;
 
+import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2Settings;
 
 /**
@@ -15,7 +16,7 @@ public record ConnectionLimits(
         int maxStreams, int maxControlFramesPerSecond, long firstRequestMs, KeepaliveTimes keepalive) {
     /** Largest header list of a request, counted as HTTP/2 does, and longest request line of HTTP/1.1. */
     static final int MAX_HEADER_BYTES = 16 << 10;
-    /** Receive window of a stream of plain HTTP/2, and the largest one of a gRPC call. */
+    /** Largest receive window of a stream. */
     static final int STREAM_WINDOW_BYTES = 1 << 20;
     /** Receive window of a connection. So large that requests that wait for memory cannot block the other streams. */
     static final int CONNECTION_WINDOW_BYTES = 1 << 30;
@@ -26,6 +27,11 @@ public record ConnectionLimits(
         if (maxStreams < 1 || maxControlFramesPerSecond < 1 || firstRequestMs < 1) {
             throw new IllegalArgumentException("limits of a connection must be positive");
         }
+    }
+
+    /** Receive window of a stream of plain HTTP/2. With less than HTTP/2's default, a request that began earlier could stall. */
+    static int plainWindowBytes(int streamWindowBytes) {
+        return Math.max(streamWindowBytes, Http2CodecUtil.DEFAULT_WINDOW_SIZE);
     }
 
     /** The HTTP/2 settings that announce these limits to the client. */

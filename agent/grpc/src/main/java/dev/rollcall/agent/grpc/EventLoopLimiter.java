@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The part of a {@link ClientMemoryLimiter} that one event loop uses. Belongs to that loop; its sums may be read by any thread. */
 final class EventLoopLimiter {
+    /** Requests up to this size do not wait behind larger ones while there is memory. */
+    private static final int MAX_UNQUEUED_BYTES = 128 << 10;
+
     /** Shorter responses are limited by the number of open calls. */
     static final int SMALL_BYTES = 1 << 10;
     /** Minimum time between two searches for stalled connections. */
@@ -171,6 +174,11 @@ final class EventLoopLimiter {
     /** Whether there is memory for more of an incomplete request. Closes stalled connections if there is not. */
     boolean hasMemoryForRequest() {
         return hasMemory(all.maxHeldBytes());
+    }
+
+    /** Whether a request that exceeds its window bypasses the queue of large requests, and counts for its connection. */
+    boolean admitsAtOnce(int bytes) {
+        return bytes <= MAX_UNQUEUED_BYTES && all.connectionBytes() + bytes <= all.maxHeldBytes() / 2;
     }
 
     private boolean hasMemory(long limit) {

@@ -84,6 +84,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
 
     private boolean memoryAwaited;
     private boolean shared;
+    private long largeRequestBytes;
     private boolean responded;
     private Drain drain = Drain.NONE;
     private boolean inactive;
@@ -448,6 +449,19 @@ final class GrpcConnection extends Http2ConnectionHandler {
 
     boolean hasMemoryForRequest() {
         return limiter.hasMemoryForRequest();
+    }
+
+    boolean admitsAtOnce(int requestBytes) {
+        return limiter.admitsAtOnce(requestBytes);
+    }
+
+    void countLargeRequestBytes(int more) {
+        largeRequestBytes += more;
+    }
+
+    /** Bytes that the client has sent of all large requests that had their memory. */
+    long largeRequestBytes() {
+        return largeRequestBytes;
     }
 
     LargeRequestQueue largeRequests() {

@@ -185,7 +185,8 @@ public final class GrpcServer {
                         .setConnectionWindowSize(Http2CodecUtil.DEFAULT_WINDOW_SIZE)
                         .setInitialSettings(new Http2Settings()
                                 .setMaxConcurrentStreams(limits.maxStreams())
-                                .setInitialWindowSize(ConnectionLimits.STREAM_WINDOW_BYTES)
+                                .setInitialWindowSize(ConnectionLimits.plainWindowBytes(
+                                        connections.limiter().streamWindowBytes()))
                                 .setMaxHeaderListSize(ConnectionLimits.MAX_HEADER_BYTES))
                         .setRstFloodMaxRstFramePerWindow(limits.maxControlFramesPerSecond())
                         .setRstFloodWindowDuration(Duration.ofSeconds(1)));

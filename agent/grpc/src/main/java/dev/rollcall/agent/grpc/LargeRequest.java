@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class LargeRequest {
     private static final long CHECK_INTERVAL_MS = 1_000;
-    /** What a client must send between two checks while other requests wait. */
+    /** What a connection must send of all its large requests between two checks, while other connections wait. */
     private static final int MIN_PROGRESS_BYTES = 256 << 10;
     /** Limits the time in the queue, and the time for which a complete request keeps its memory. */
     private static final int MAX_CHECKS = 10;
@@ -35,7 +35,7 @@ final class LargeRequest {
     private final LargeRequestQueue.Reservation reservation;
     private State state = State.ANNOUNCED;
     private int withheldBytes;
-    private int checkedBytes;
+    private long checkedBytes;
     private int checks;
     private long timer = -1;
 
@@ -49,7 +49,7 @@ final class LargeRequest {
         this.queue = connection.largeRequests();
         // The two windows differ until the client has acknowledged the settings.
         int windowBytes = Math.max(reader.windowBytes(), flow.initialWindowSize());
-        this.reservation = new LargeRequestQueue.Reservation(reader.length(), windowBytes);
+        this.reservation = new LargeRequestQueue.Reservation(connection, reader.length(), windowBytes);
     }
 
     /** Whether the queue counts the memory of this request. Until then it counts for the connection. */
@@ -78,6 +78,7 @@ final class LargeRequest {
             }
             return 0;
         }
+        connection.countLargeRequestBytes(bytes);
         return bytes;
     }
 
@@ -99,8 +100,8 @@ final class LargeRequest {
     private void receive() {
         enter(State.RECEIVING);
         reader.allocate();
-        checkedBytes = reader.receivedBytes();
-        returnWindow(reader.length() - checkedBytes);
+        checkedBytes = connection.largeRequestBytes();
+        returnWindow(reader.length() - reader.receivedBytes());
     }
 
     /** The request of a unary call is complete. */
@@ -149,11 +150,11 @@ final class LargeRequest {
 
     private void check(long elapsedMs) {
         if (state == State.RECEIVING) {
-            int progress = reader.receivedBytes() - checkedBytes;
+            long progress = connection.largeRequestBytes() - checkedBytes;
             checkedBytes += progress;
             // A late timer shows that this process was stalled, so the client's data may be unread.
             boolean late = elapsedMs > CHECK_INTERVAL_MS * 3 / 2;
-            if (progress < MIN_PROGRESS_BYTES && !late && queue.waitingRequests() > 0) {
+            if (progress < MIN_PROGRESS_BYTES && !late && queue.delaysOthers(reservation)) {
                 // Otherwise each of them could delay the other clients for as long again.
                 connection.refuseWaitingRequests();
                 call.refuse();

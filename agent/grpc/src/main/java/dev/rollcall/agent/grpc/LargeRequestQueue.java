@@ -18,6 +18,7 @@ final class LargeRequestQueue {
 
     /** The memory of one request. */
     static final class Reservation {
+        private final Object connection;
         private final int bytes;
         private final int windowBytes;
         private boolean granted;
@@ -26,7 +27,8 @@ final class LargeRequestQueue {
          * @param bytes size of the message
          * @param windowBytes what the client can send while the request waits
          */
-        Reservation(int bytes, int windowBytes) {
+        Reservation(Object connection, int bytes, int windowBytes) {
+            this.connection = connection;
             this.bytes = bytes;
             this.windowBytes = windowBytes;
         }
@@ -87,6 +89,11 @@ final class LargeRequestQueue {
         grantedBytes += request.bytes;
         request.granted = true;
         return true;
+    }
+
+    /** Whether a request of another connection is waiting. */
+    synchronized boolean delaysOthers(Reservation request) {
+        return waiting.keySet().stream().anyMatch(other -> !other.connection.equals(request.connection));
     }
 
     synchronized int waitingRequests() {

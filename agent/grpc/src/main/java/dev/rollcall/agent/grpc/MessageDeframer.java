@@ -134,9 +134,9 @@ final class MessageDeframer {
         return prefixBytes > 0;
     }
 
-    /** Whether an incomplete message is larger than the window. */
+    /** Whether an incomplete message is larger than the window, and its memory is not allocated yet. */
     boolean isLarge() {
-        return partial != null && length > windowBytes;
+        return partial != null && length > windowBytes && partial.length < length;
     }
 
     int windowBytes() {

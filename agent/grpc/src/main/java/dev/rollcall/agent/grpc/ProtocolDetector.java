@@ -228,8 +228,9 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
 
     /** The Vert.x server assumes that the client knows its window, and would send no update for a smaller one. */
     private void announcePlainWindow(ChannelHandlerContext context) {
-        if (streamWindowBytes != ConnectionLimits.STREAM_WINDOW_BYTES) {
-            Http2Settings settings = new Http2Settings().initialWindowSize(ConnectionLimits.STREAM_WINDOW_BYTES);
+        int plainWindowBytes = ConnectionLimits.plainWindowBytes(streamWindowBytes);
+        if (streamWindowBytes != plainWindowBytes) {
+            Http2Settings settings = new Http2Settings().initialWindowSize(plainWindowBytes);
             var unused = writer.writeSettings(context, settings, context.newPromise());
             context.flush();
         }

@@ -220,7 +220,11 @@ public final class ServerCall {
             close(UnaryListener.SECOND_MESSAGE); // it would use the reservation of the first one
         }
         if (large == null && reader.isLarge()) {
-            large = new LargeRequest(connection, this, stream, reader);
+            if (connection.admitsAtOnce(reader.length())) {
+                reader.allocate();
+            } else {
+                large = new LargeRequest(connection, this, stream, reader);
+            }
         }
         int returned = large == null ? bytes : large.received(bytes);
         boolean counted = isClosed() || (large != null && large.isReserved());

@@ -36,6 +36,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  *   <li>5.1 (12): HEADERS on a closed stream get a stream error. 5.1: an endpoint "MAY treat" them as a connection error.
  *   <li>5.1.1 (2): a stream identifier below the last one gets the same error, since the last one "implicitly closes" that stream.
  * </ul>
+ *
+ * <p>With a heap below 128 MiB, 6.9.2 (1) fails as well: h2spec expects an acknowledgement, but first gets a second SETTINGS frame with
+ * the window of plain HTTP/2. 6.5: such frames "MAY be sent at any other time by either endpoint".
  */
 class ConformanceTest {
     private final TestServer server = new TestServer();

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.grpc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.CallOptions;
@@ -105,6 +106,34 @@ class LargeRequestTest {
         await(first);
         await(puts.get(1));
         server.until("all memory is released", () -> memory.heldBytes() == 0);
+    }
+
+    @Test
+    void burstOfMediumRequestsDoesNotWaitBehindLargeOnes() throws Exception {
+        Promise<Void> hold = server.service.holdPuts();
+        List<Future<byte[]>> puts = puts(2);
+        server.until("one waits", () -> memory.waitingRequests() == 1 && server.service.puts.get() == 1);
+        for (int i = 0; i < 50; i++) {
+            puts.add(call(TestService.PUT, TestService.put("k", 20_000)));
+        }
+        server.until("all medium ones are executed", () -> server.service.puts.get() >= 51);
+        assertEquals(1, memory.waitingRequests());
+        hold.complete();
+        for (Future<byte[]> put : puts) {
+            await(put);
+        }
+        assertEquals(0, memory.refusedCalls());
+    }
+
+    @Test
+    void slowClientIsNotRefusedForItsOwnWaitingRequests() {
+        LargeRequestQueue queue = new LargeRequestQueue(10, 10);
+        var granted = new LargeRequestQueue.Reservation("slow", 10, 1);
+        queue.reserve(granted, () -> {});
+        queue.reserve(new LargeRequestQueue.Reservation("slow", 10, 1), () -> {});
+        assertFalse(queue.delaysOthers(granted));
+        queue.reserve(new LargeRequestQueue.Reservation("other", 10, 1), () -> {});
+        assertTrue(queue.delaysOthers(granted));
     }
 
     @Test

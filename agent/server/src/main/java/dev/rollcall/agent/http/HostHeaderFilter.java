@@ -63,12 +63,12 @@ public final class HostHeaderFilter implements Handler<RoutingContext> {
                 .send(context);
     }
 
-    /** Returns the host of a Host header, or the whole header if it is invalid. Browsers send only valid ones. */
+    /** Returns the host of a Host header; empty if the header is invalid. */
     private static String host(String header) {
         try {
             return normalized(Authority.parse(header).host());
         } catch (IllegalArgumentException invalid) {
-            return normalized(header);
+            return "";
         }
     }
 

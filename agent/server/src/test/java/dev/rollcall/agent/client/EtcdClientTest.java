@@ -19,6 +19,7 @@ import io.vertx.junit5.VertxTestContext;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -47,9 +48,9 @@ class EtcdClientTest {
     @Test
     @ExtendWith(VertxExtension.class)
     void watchSeesPutsWithAndWithoutLease(VertxTestContext test) {
-        Checkpoint events = test.checkpoint(2);
+        CountDownLatch events = test.checkpoint().asLatch(2);
         Checkpoint read = test.checkpoint();
-        client.watch("config/", event -> events.flag())
+        client.watch("config/", event -> events.countDown())
                 .opened()
                 .compose(opened -> client.put("config/color", "blue"))
                 .compose(done -> client.lease(Duration.ofSeconds(10)))

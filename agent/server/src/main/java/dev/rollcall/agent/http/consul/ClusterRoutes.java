@@ -163,7 +163,6 @@ final class ClusterRoutes {
         return objects;
     }
 
-    /** Returns host and port of the first peer URL. */
     private static String peerHost(JsonObject member) {
         String address = peerAddress(member);
         try {
@@ -173,6 +172,7 @@ final class ClusterRoutes {
         }
     }
 
+    /** Returns host and port of the first peer URL. */
     private static String peerAddress(JsonObject member) {
         JsonArray urls = member.getJsonArray("peerUrls");
         return urls.isEmpty() ? "" : urls.getString(0).replaceFirst("^[a-z]+://", "");
