@@ -29,18 +29,17 @@ public record Authority(String host, int port) {
     }
 
     private static String parseHost(String text) {
-        if (text.isEmpty()) {
-            throw new IllegalArgumentException("the host is missing");
-        }
+        // As in Go, any host may have brackets: templates for both IP versions always write them.
         boolean bracketed = text.startsWith("[") && text.endsWith("]");
-        if (bracketed != isIpv6(text)) {
-            throw new IllegalArgumentException(
-                    bracketed
-                            ? "only an IPv6 address has brackets"
-                            : "an IPv6 address needs brackets, as in [::1]:2379");
+        if (isIpv6(text) && !bracketed) {
+            throw new IllegalArgumentException("an IPv6 address needs brackets, as in [::1]:2379");
         }
         // RFC 6874 encodes the '%' before a zone id as %25, but most tools do not encode it.
-        return bracketed ? text.substring(1, text.length() - 1).replaceFirst("%25(?=.)", "%") : text;
+        String host = bracketed ? text.substring(1, text.length() - 1).replaceFirst("%25(?=.)", "%") : text;
+        if (host.isEmpty()) {
+            throw new IllegalArgumentException("the host is missing");
+        }
+        return host;
     }
 
     private static int parsePort(String digits) {

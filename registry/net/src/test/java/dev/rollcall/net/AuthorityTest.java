@@ -13,6 +13,7 @@ class AuthorityTest {
             value = {
                 "my_app_1:80|my_app_1|80|my_app_1:80",
                 "10.0.0.7:65535|10.0.0.7|65535|10.0.0.7:65535",
+                "[10.0.0.7]:80|10.0.0.7|80|10.0.0.7:80",
                 "db:0|db|0|db:0",
                 "db|db|-1|db",
                 "db:|db|-1|db",
@@ -41,7 +42,7 @@ class AuthorityTest {
                 "db:4294967376|port 4294967376 is out of range: use 1 to 65535",
                 "::1:2379|an IPv6 address needs brackets, as in [::1]:2379",
                 "[::1:2379|an IPv6 address needs brackets, as in [::1]:2379",
-                "[db]:80|only an IPv6 address has brackets"
+                "[]:80|the host is missing"
             })
     void saysWhyClientsCannotConnect(String text, String message) {
         var error = assertThrows(

@@ -151,7 +151,8 @@ public sealed interface CheckAction {
                         ? Authority.NO_PORT
                         : given.requirePort().port();
                 String host = HostPort.requireHost("host", given.host());
-                String authority = host.equals(given.host()) ? parts.group(2) : new Authority(host, port).toString();
+                // The zone of an IPv6 address keeps its encoding.
+                String authority = host.indexOf(':') >= 0 ? parts.group(2) : new Authority(host, port).toString();
                 return parts.group(1).toLowerCase(Locale.ROOT) + "://" + authority + parts.group(3);
             } catch (InvalidServiceException | IllegalArgumentException invalidAuthority) {
                 throw invalid(url);
