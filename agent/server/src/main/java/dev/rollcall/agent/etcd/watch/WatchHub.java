@@ -28,6 +28,13 @@ import java.util.function.Supplier;
  * <p>Used on the event loop only, except {@link #wake}.
  */
 public final class WatchHub {
+    /*
+     * A delivery costs a frame for each watcher and a system call for each connection, whatever the number of its events. After one to many
+     * watchers, the hub pauses: the event loop serves other clients, and the events of that time share the next delivery.
+     */
+    private static final int WATCHERS_PER_PAUSE_MS = 128;
+    private static final int MAX_PAUSE_MS = 4;
+
     private final Context context;
     private final Supplier<KvStore> store;
     private final int stepRevisions;
@@ -40,6 +47,7 @@ public final class WatchHub {
     private long previousBytesLeft;
 
     private long nextRevision;
+    private boolean paused;
 
     public WatchHub(Vertx vertx, Context context, Supplier<KvStore> store, ReadWorkers workers, int stepRevisions) {
         this.context = context;
@@ -51,7 +59,11 @@ public final class WatchHub {
     /** Schedules the delivery of new revisions. Any thread. At most one task is queued on the event loop. */
     public void wake() {
         if (active && woken.compareAndSet(false, true)) {
-            context.runOnContext(nothing -> drain());
+            context.runOnContext(nothing -> {
+                if (!paused) {
+                    drain();
+                }
+            });
         }
     }
 
@@ -157,13 +169,20 @@ public final class WatchHub {
             synced.all().forEach(watcher -> moveToUnsynced(watcher, cursor));
             return;
         }
-        deliverAll(feed, pulled);
+        int pauseMs = Math.min(deliverAll(feed, pulled) / WATCHERS_PER_PAUSE_MS, MAX_PAUSE_MS);
         if (nextRevision <= published) {
             wake();
+        } else if (pauseMs > 0 && !paused) {
+            paused = true;
+            context.owner().setTimer(pauseMs, id -> {
+                paused = false;
+                drain();
+            });
         }
     }
 
-    private void deliverAll(RevisionFeed feed, List<RevisionEvents> revisions) {
+    /** Returns the number of watchers with events. */
+    private int deliverAll(RevisionFeed feed, List<RevisionEvents> revisions) {
         Map<Watcher, List<WatchedEvent>> matched = new LinkedHashMap<>();
         for (WatchedEvent event : WatchedEvent.of(revisions)) {
             synced.forEachOf(event, watcher -> {
@@ -176,6 +195,7 @@ public final class WatchHub {
         nextRevision = through + 1;
         previousBytesLeft = UnsyncedWatchers.PREVIOUS_BYTES;
         matched.forEach((watcher, events) -> deliver(feed, watcher, events, through));
+        return matched.size();
     }
 
     private void deliver(RevisionFeed feed, Watcher watcher, List<WatchedEvent> events, long through) {

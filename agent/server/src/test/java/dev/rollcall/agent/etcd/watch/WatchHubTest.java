@@ -1,5 +1,6 @@
 package dev.rollcall.agent.etcd.watch;
 
+import java.util.stream.Stream;
 import static dev.rollcall.agent.etcd.MemberBackendFixture.bytes;
 import static dev.rollcall.agent.etcd.MemberBackendFixture.putOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -108,6 +109,24 @@ class WatchHubTest {
             all.add(revision);
         }
         return all;
+    }
+
+    /** The hub pauses after each of these deliveries. */
+    @Test
+    void manyWatchersGetTheEventsOfAPause() {
+        List<TestSink> sinks = Stream.generate(TestSink::new).limit(300).toList();
+        for (TestSink sink : sinks) {
+            watch(open(sink), on("a"));
+            next(sink);
+        }
+        for (long revision = 2; revision < 20; revision += 3) {
+            put("a", "first");
+            assertEquals(List.of(revision), revisions(sinks.get(0), 1));
+            put("a", "second");
+            put("a", "third");
+            assertEquals(between(revision + 1, revision + 2), revisions(sinks.get(0), 2));
+        }
+        assertEquals(between(2, 19), revisions(sinks.get(299), 18));
     }
 
     @Test
