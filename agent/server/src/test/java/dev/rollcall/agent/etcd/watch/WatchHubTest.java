@@ -1,6 +1,5 @@
 package dev.rollcall.agent.etcd.watch;
 
-import java.util.stream.Stream;
 import static dev.rollcall.agent.etcd.MemberBackendFixture.bytes;
 import static dev.rollcall.agent.etcd.MemberBackendFixture.putOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -31,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
