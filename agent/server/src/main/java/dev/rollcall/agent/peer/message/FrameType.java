@@ -1,23 +1,18 @@
 package dev.rollcall.agent.peer.message;
 
-import dev.rollcall.agent.peer.ClusterInfo;
-import dev.rollcall.agent.peer.ClusterInfoRequest;
-import dev.rollcall.agent.peer.HandshakeMessage;
-import dev.rollcall.agent.peer.PeerLocation;
-import dev.rollcall.agent.peer.Refusal;
 import org.jspecify.annotations.Nullable;
 
 /** Type of a frame. The codes are part of the wire format. */
 public enum FrameType {
     /**
-     * First frame from the connecting side: {@link HandshakeMessage}. Later frames of this type are empty and measure
+     * First frame from the connecting side: {@code HandshakeMessage}. Later frames of this type are empty and measure
      * the round-trip time; the response to each is an empty {@link #ACCEPTED}.
      */
     HANDSHAKE(1),
-    /** Response to {@link #HANDSHAKE}: the receiver's own {@link HandshakeMessage}. */
+    /** Response to {@link #HANDSHAKE}: the receiver's own {@code HandshakeMessage}. */
     ACCEPTED(2),
     /**
-     * Error response, instead of {@link #ACCEPTED} or {@link #CLUSTER_INFO}: {@link Refusal}. The connection is closed
+     * Error response, instead of {@link #ACCEPTED} or {@link #CLUSTER_INFO}: {@code Refusal}. The connection is closed
      * after it.
      */
     REFUSED(3),
@@ -31,16 +26,16 @@ public enum FrameType {
     LEASE_RENEWALS(7),
     /** Result of {@link #LEASE_RENEWALS}: {@link LeaseRenewalResult}. */
     LEASE_RENEWAL_RESULT(8),
-    /** First frame from a process that wants to join the cluster: {@link ClusterInfoRequest}. */
+    /** First frame from a process that wants to join the cluster: {@code ClusterInfoRequest}. */
     CLUSTER_INFO_REQUEST(9),
-    /** Response to {@link #CLUSTER_INFO_REQUEST}: {@link ClusterInfo}. The connection is closed after it. */
+    /** Response to {@link #CLUSTER_INFO_REQUEST}: {@code ClusterInfo}. The connection is closed after it. */
     CLUSTER_INFO(10),
     /**
      * One piece of a payload that exceeds the frame limit: type of the whole payload, 1 for the last piece else 0,
      * data.
      */
     PIECE(11),
-    /** Current peer URLs of another member: {@link PeerLocation}. */
+    /** Current peer URLs of another member: {@code PeerLocation}. */
     PEER_LOCATION(12);
 
     private final int code;
