@@ -47,7 +47,9 @@ public record HttpUrl(String host, int port, boolean tls) {
         }
         try {
             Authority address = Authority.parse(authority);
-            if (address.port() == Authority.NO_PORT) {
+            // Unlike a plain address, a URL has brackets only around IPv6 addresses (RFC 3986, 3.2.2).
+            boolean bracketedName = authority.startsWith("[") && !address.host().contains(":");
+            if (address.port() == Authority.NO_PORT || bracketedName) {
                 throw malformed(text);
             }
             return new HttpUrl(HostPort.requireHost("host", address.host()), address.port(), scheme.equals("https"));
