@@ -4,7 +4,7 @@
 
   <groupId>dev.rollcall</groupId>
   <artifactId>rollcall</artifactId>
-  <version>0.1.0</version>
+  <version>0.2.0</version>
   <packaging>pom</packaging>
   <name>Rollcall</name>
   <description>Service discovery and leases beside every service: the etcd v3 API in one Java process.</description>
@@ -46,6 +46,7 @@
     <bouncycastle.version>1.86</bouncycastle.version>
     <jjwt.version>0.13.0</jjwt.version>
     <jmh.version>1.37</jmh.version>
+    <japicmp.version>0.26.5</japicmp.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jetcd.version>0.8.7</jetcd.version>
     <consul-api.version>1.4.5</consul-api.version>
@@ -54,11 +55,11 @@
     <test.jvmArgs />
     <!-- Unit tests are too short for the second JIT compiler: without it they need half of the CPU time. -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
-    <!-- Long tests: each build takes a random sample, and prints the seed that repeats it. -Pfull takes all. -->
-    <test.seed />
-    <test.seconds>30</test.seconds>
-    <!-- Share of these seconds for this module. -->
-    <test.percent>80</test.percent>
+    <!-- The one seed of all random tests. By default it is the start of the build: day of the year and time. -->
+    <maven.build.timestamp.format>DHHmmss</maven.build.timestamp.format>
+    <test.seed>${maven.build.timestamp}</test.seed>
+    <!-- Which classes marked LongTest run: none, rotation (those of every CI run, and the fifth that the seed selects) or all. -->
+    <test.long>none</test.long>
     <test.mutants>2</test.mutants>
     <sim.runs>4</sim.runs>
     <!-- Warnings are errors; -Dwarnings.fail=-g turns that off while working. -->
@@ -308,6 +309,16 @@
     </dependencies>
   </dependencyManagement>
 
+  <dependencies>
+    <dependency>
+      <!-- Marks each package as public or internal: docs/api.md. -->
+      <groupId>org.apiguardian</groupId>
+      <artifactId>apiguardian-api</artifactId>
+      <version>1.1.2</version>
+      <scope>provided</scope>
+    </dependency>
+  </dependencies>
+
   <build>
     <pluginManagement>
       <plugins>
@@ -440,8 +451,7 @@
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
               <test.seed>${test.seed}</test.seed>
-              <test.seconds>${test.seconds}</test.seconds>
-              <test.percent>${test.percent}</test.percent>
+              <test.long>${test.long}</test.long>
             </systemPropertyVariables>
           </configuration>
           <executions>
@@ -516,7 +526,7 @@
 
   <profiles>
     <profile>
-      <!-- Examples with large dependencies. A build without tests, such as the one of the script "rollcall", leaves them out. -->
+      <!-- Modules with large dependencies. A build without tests, such as the one of the script "rollcall", leaves them out. -->
       <id>examples</id>
       <activation>
         <property>
@@ -525,6 +535,7 @@
       </activation>
       <modules>
         <module>sidecar-examples/grpc</module>
+        <module>agent/releases</module>
       </modules>
     </profile>
     <profile>
@@ -538,7 +549,7 @@
       <!-- All long tests and all mutants: about an hour on two cores. -->
       <id>full</id>
       <properties>
-        <test.seconds>100000</test.seconds>
+        <test.long>all</test.long>
         <test.mutants>1000</test.mutants>
         <sim.runs>100</sim.runs>
         <errorprone.excluded>.*/generated-sources/.*</errorprone.excluded>

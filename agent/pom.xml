@@ -4,9 +4,9 @@
   <parent>
     <groupId>dev.rollcall</groupId>
     <artifactId>rollcall</artifactId>
-    <version>0.1.0</version>
+    <version>0.2.0</version>
   </parent>
-  <artifactId>rollcall-agent</artifactId>
+  <artifactId>rollcall-agent-parent</artifactId>
   <packaging>pom</packaging>
   <name>Rollcall :: agent</name>
   <description>The agent process, its gRPC server, etcd client, commands and benchmarks.</description>
@@ -17,5 +17,6 @@
     <module>cli</module>
     <module>server</module>
     <module>bench</module>
+    <module>all</module>
   </modules>
 </project>

@@ -9,7 +9,7 @@
 name: rollcall
 
 x-rollcall: &rollcall
-  image: rollcall:0.1.0
+  image: rollcall:0.2.0
   restart: unless-stopped
   read_only: true
   cap_drop: [ALL]

@@ -3,16 +3,12 @@
   <modelVersion>4.0.0</modelVersion>
   <parent>
     <groupId>dev.rollcall</groupId>
-    <artifactId>rollcall-agent</artifactId>
-    <version>0.1.0</version>
+    <artifactId>rollcall-agent-parent</artifactId>
+    <version>0.2.0</version>
   </parent>
   <artifactId>rollcall-agent-bench</artifactId>
   <name>Rollcall :: agent :: bench</name>
   <description>Load generator and comparison with etcd. Not part of the production jars.</description>
-
-  <properties>
-    <test.percent>20</test.percent>
-  </properties>
 
   <dependencies>
     <dependency>

@@ -3,8 +3,8 @@
   <modelVersion>4.0.0</modelVersion>
   <parent>
     <groupId>dev.rollcall</groupId>
-    <artifactId>rollcall-agent</artifactId>
-    <version>0.1.0</version>
+    <artifactId>rollcall-agent-parent</artifactId>
+    <version>0.2.0</version>
   </parent>
   <artifactId>rollcall-agent-client</artifactId>
   <name>Rollcall :: agent :: client</name>

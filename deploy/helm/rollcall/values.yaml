@@ -1,7 +1,7 @@
 # Number of voters, 3 or 5. Do not change it after the first start: docs/operations.md describes how to add a member.
 voters: 3
 
-image: rollcall:0.1.0
+image: rollcall:0.2.0
 imagePullPolicy: IfNotPresent
 imagePullSecrets: [] # names of Secrets
 

@@ -6,12 +6,15 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks a test class that takes long, for example because it breaks disks or waits for timeouts. A build runs a random sample
- * of these classes; see {@link LongTestSample}.
+ * Marks a test class that takes long, for example because it breaks disks or waits for timeouts. {@link LongTestSample} selects
+ * the classes of a build.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
 public @interface LongTest {
-    /** Approximate duration on two cores. */
+    /** Approximate duration on two cores; of the short form if the class runs {@link #always}. */
     int seconds();
+
+    /** Whether every CI run includes the class, in the short form that {@link TestBuild#rounds} selects. The others rotate. */
+    boolean always() default false;
 }

@@ -3,12 +3,8 @@ package dev.rollcall.agent.process;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Random;
-import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.platform.commons.support.ReflectionSupport;
 import org.junit.platform.engine.FilterResult;
@@ -16,12 +12,12 @@ import org.junit.platform.engine.TestDescriptor;
 import org.junit.platform.engine.support.descriptor.MethodSource;
 import org.junit.platform.launcher.PostDiscoveryFilter;
 
-/**
- * Selects the {@link LongTest} classes of a build at random. On average they take the module's share of {@code -Dtest.seconds}.
- * Prints the selection and the seed, which repeats it.
- */
+/** Selects the {@link LongTest} classes of a build by {@code -Dtest.long}, and prints the selection. */
 public final class LongTestSample implements PostDiscoveryFilter {
-    private static final Set<Class<?>> SELECTED = select();
+    /** This many consecutive seeds cover all classes. */
+    static final int GROUPS = 5;
+
+    private static final List<Class<?>> SELECTED = select();
 
     @Override
     public FilterResult apply(TestDescriptor test) {
@@ -34,42 +30,55 @@ public final class LongTestSample implements PostDiscoveryFilter {
         return FilterResult.includedIf(!skipped);
     }
 
-    private static Set<Class<?>> select() {
+    /** The long tests of this module. */
+    static List<Class<?>> all() {
         Path classes = Path.of(System.getProperty("basedir", ""), "target", "test-classes")
                 .toAbsolutePath();
-        if (!Files.isDirectory(classes)) {
-            return Set.of();
-        }
-        List<Class<?>> all = new ArrayList<>(ReflectionSupport.findAllClassesInClasspathRoot(
-                classes.toUri(), type -> type.isAnnotationPresent(LongTest.class), name -> name.endsWith("IT")));
-        Integer percent = Integer.getInteger("test.percent"); // only set for integration tests
-        if (percent == null || System.getProperty("it.test") != null) {
-            return Set.copyOf(all);
-        }
-        all.sort(Comparator.comparing(Class::getName));
-        String given = System.getProperty("test.seed", "");
-        long seed = given.isEmpty() ? System.nanoTime() % 1_000_000 : Long.parseLong(given);
-        Random random = new Random(seed);
-        Collections.shuffle(all, random);
-        int seconds = Integer.getInteger("test.seconds", 60) * percent / 100;
-        int left = seconds;
-        Set<Class<?>> selected = new HashSet<>();
-        for (Class<?> type : all) {
-            int duration = seconds(type);
-            // The last one may take longer than what is left, so that long classes have a chance too.
-            if (random.nextInt(duration) < left) {
+        return Files.isDirectory(classes)
+                ? ReflectionSupport.findAllClassesInClasspathRoot(
+                        classes.toUri(), type -> type.isAnnotationPresent(LongTest.class), name -> name.endsWith("IT"))
+                : List.of();
+    }
+
+    /** The classes that always run, and the one of {@link #GROUPS} groups of similar duration that the seed selects. */
+    static List<Class<?>> rotation(List<Class<?>> all, long seed) {
+        List<Class<?>> longestFirst = new ArrayList<>(all);
+        longestFirst.sort(
+                Comparator.<Class<?>>comparingInt(type -> -seconds(type)).thenComparing(Class::getName));
+        int[] durations = new int[GROUPS];
+        List<Class<?>> selected = new ArrayList<>();
+        for (Class<?> type : longestFirst) {
+            if (type.getAnnotation(LongTest.class).always()) {
+                selected.add(type);
+                continue;
+            }
+            int shortest = 0;
+            for (int group = 1; group < GROUPS; group++) {
+                shortest = durations[group] < durations[shortest] ? group : shortest;
+            }
+            durations[shortest] += seconds(type);
+            if (shortest == Math.floorMod(seed, GROUPS)) {
                 selected.add(type);
             }
-            left -= duration;
         }
-        if (selected.isEmpty()) {
-            all.stream().filter(type -> seconds(type) <= seconds).findFirst().ifPresent(selected::add);
+        return selected;
+    }
+
+    private static List<Class<?>> select() {
+        List<Class<?>> all = all();
+        String which = System.getProperty("test.long"); // only set for integration tests
+        if (which == null || System.getProperty("it.test") != null) {
+            return all;
         }
-        if (!all.isEmpty()) {
+        List<Class<?>> selected = switch (which) {
+            case "none" -> List.of();
+            case "rotation" -> rotation(all, TestBuild.SEED);
+            case "all" -> all;
+            default -> throw new IllegalArgumentException("-Dtest.long must be none, rotation or all: " + which);
+        };
+        if (!selected.isEmpty()) {
             System.out.println(selected.size() + " of " + all.size() + " long tests, about "
-                    + selected.stream().mapToInt(LongTestSample::seconds).sum()
-                    + " s (repeat with -Dtest.seed="
-                    + seed + ", all with -Pfull): "
+                    + selected.stream().mapToInt(LongTestSample::seconds).sum() + " s: "
                     + selected.stream().map(Class::getSimpleName).sorted().collect(Collectors.joining(", ")));
         }
         return selected;

@@ -1,0 +1,63 @@
+package dev.rollcall.agent.process;
+
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * A release that {@code .ci/releases} lists. Use {@code @MethodSource(Release.ALL)} to test each.
+ *
+ * @param commit the full ID of its commit
+ */
+record Release(String commit) {
+    static final String ALL = "dev.rollcall.agent.process.Release#all";
+
+    /** The root of this checkout. */
+    static final Path CHECKOUT =
+            Path.of(System.getProperty("basedir", ""), "../..").toAbsolutePath().normalize();
+
+    /** All releases, oldest first. */
+    static List<Release> all() throws IOException {
+        return Files.readAllLines(CHECKOUT.resolve(".ci/releases")).stream()
+                .map(String::strip)
+                .filter(line -> !line.isEmpty() && !line.startsWith("#"))
+                .map(line -> new Release(line.split("\\s", 2)[0]))
+                .toList();
+    }
+
+    /** The short ID of the commit. */
+    String name() {
+        return commit.substring(0, 7);
+    }
+
+    /** The checkout that {@code .ci/build-releases} has built. Without it, the test is skipped, or fails in CI. */
+    Path tree() {
+        String cache = System.getenv().getOrDefault("XDG_CACHE_HOME", "");
+        Path tree =
+                (cache.isEmpty() ? Path.of(home(), ".cache") : Path.of(cache)).resolve("rollcall/releases/" + commit);
+        boolean built = Files.exists(tree.resolve("agent/target/rollcall.jar"));
+        String message = "release " + name() + " is not built: run .ci/build-releases";
+        if (!built && Boolean.getBoolean("releases.required")) {
+            throw new AssertionError(message);
+        }
+        assumeTrue(built, message);
+        return tree;
+    }
+
+    /** The runnable jar of the release, with its libraries in {@code lib} beside it. */
+    Path jar() {
+        return tree().resolve("agent/target/rollcall.jar");
+    }
+
+    private static String home() {
+        return System.getenv().getOrDefault("HOME", System.getProperty("user.home"));
+    }
+
+    @Override
+    public String toString() {
+        return name();
+    }
+}
