@@ -378,6 +378,11 @@
           <version>3.5.0</version>
         </plugin>
         <plugin>
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>build-helper-maven-plugin</artifactId>
+          <version>3.6.2</version>
+        </plugin>
+        <plugin>
           <groupId>org.vafer</groupId>
           <artifactId>jdeb</artifactId>
           <version>1.14</version>
@@ -494,6 +499,31 @@
                   </excludes>
                 </dependencyConvergence>
               </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>print-seed</id>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <phase>test</phase>
+            <inherited>false</inherited>
+            <configuration>
+              <target xmlns:unless="ant:unless">
+                <condition property="no.tests">
+                  <or>
+                    <istrue value="${skipTests}" />
+                    <istrue value="${maven.test.skip}" />
+                  </or>
+                </condition>
+                <echo level="info" unless:set="no.tests">Seed of the tests: ${test.seed} (repeat with -Dtest.seed=${test.seed})</echo>
+              </target>
             </configuration>
           </execution>
         </executions>

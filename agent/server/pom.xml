@@ -198,6 +198,38 @@
     </resources>
     <plugins>
       <plugin>
+        <!-- Sets build.commit: 12 hex digits, with "-dirty" if tracked files are changed, or "unknown". -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>build-commit</id>
+            <goals>
+              <goal>bsh-property</goal>
+            </goals>
+            <phase>generate-resources</phase>
+            <configuration>
+              <source><![CDATA[
+                commit = "unknown";
+                try {
+                    // With an explicit directory, Git does not describe a repository around an unpacked source archive.
+                    String[] command = {"git", "--git-dir=.git", "--work-tree=.", "describe", "--always", "--dirty", "--abbrev=12", "--exclude=*"};
+                    Process git = new ProcessBuilder(command)
+                            .directory(new File(project.getBasedir(), "../.."))
+                            .redirectError(ProcessBuilder.Redirect.DISCARD)
+                            .start();
+                    String line = new BufferedReader(new InputStreamReader(git.getInputStream())).readLine();
+                    if (line != null) commit = line.substring(0, 12) + (line.endsWith("-dirty") ? "-dirty" : "");
+                } catch (IOException e) {
+                    log.info("The commit of this build is unknown: " + e.getMessage());
+                }
+                project.getProperties().setProperty("build.commit", commit);
+              ]]></source>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
