@@ -24,15 +24,18 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
+    <!-- A program that depends on our jars gets Netty and Jackson through Vert.x: .ci/consumer-check. -->
     <vertx.version>5.2.3</vertx.version>
+    <vertx.netty.version>4.2.20.Final</vertx.netty.version>
+    <jackson.version>2.21.8</jackson.version>
+    <!-- The version in our own installation. No module may pass it on to the programs that depend on it. -->
     <netty.version>4.2.21.Final</netty.version>
     <protobuf.version>4.29.3</protobuf.version>
     <junit.version>5.14.4</junit.version>
     <sqlite-jdbc.version>3.54.1.0</sqlite-jdbc.version>
     <picocli.version>4.7.7</picocli.version>
-    <logback.version>1.5.20</logback.version>
+    <logback.version>1.5.38</logback.version>
     <slf4j.version>2.0.17</slf4j.version>
-    <jackson.version>2.18.2</jackson.version>
     <micrometer.version>1.17.2</micrometer.version>
     <jspecify.version>1.0.1</jspecify.version>
     <pcollections.version>5.0.0</pcollections.version>
@@ -183,6 +186,12 @@
         <groupId>com.fasterxml.jackson.dataformat</groupId>
         <artifactId>jackson-dataformat-yaml</artifactId>
         <version>${jackson.version}</version>
+      </dependency>
+      <!-- The version that Jackson asks for. Vert.x would choose an older one. -->
+      <dependency>
+        <groupId>org.yaml</groupId>
+        <artifactId>snakeyaml</artifactId>
+        <version>2.5</version>
       </dependency>
       <dependency>
         <groupId>io.micrometer</groupId>
@@ -492,6 +501,11 @@
                 <requirePluginVersions>
                   <phases>clean,verify,install</phases>
                 </requirePluginVersions>
+                <requireProperty>
+                  <property>test.seed</property>
+                  <regex>0|[1-9][0-9]{0,17}</regex>
+                  <regexMessage>test.seed must be a number of at most 18 digits, without a sign or leading zeros</regexMessage>
+                </requireProperty>
                 <banDuplicatePomDependencyVersions />
                 <dependencyConvergence>
                   <excludes>

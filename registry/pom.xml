@@ -22,6 +22,8 @@
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-codec-dns</artifactId>
+      <!-- Programs that depend on this jar get it from Vert.x, in the version of their other Netty jars. -->
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

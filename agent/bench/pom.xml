@@ -38,6 +38,7 @@
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-transport-native-epoll</artifactId>
+      <version>${vertx.netty.version}</version>
       <classifier>linux-x86_64</classifier>
     </dependency>
     <dependency>

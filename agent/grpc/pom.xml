@@ -16,6 +16,13 @@
       <artifactId>vertx-core</artifactId>
     </dependency>
     <dependency>
+      <!-- For programs that depend on agent/server, which cannot declare this version: it ships a newer one. -->
+      <groupId>io.netty</groupId>
+      <artifactId>netty-transport-native-epoll</artifactId>
+      <version>${vertx.netty.version}</version>
+      <classifier>linux-x86_64</classifier>
+    </dependency>
+    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
