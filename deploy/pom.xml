@@ -50,27 +50,9 @@
             </goals>
             <phase>prepare-package</phase>
             <configuration>
+              <force>true</force>
               <excludedGroups>dev\.rollcall</excludedGroups>
               <outputDirectory>${project.build.directory}/licenses</outputDirectory>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>licence-texts</id>
-            <goals>
-              <goal>unpack-dependencies</goal>
-            </goals>
-            <phase>prepare-package</phase>
-            <configuration>
-              <excludeGroupIds>dev.rollcall</excludeGroupIds>
-              <includes>META-INF/LICENSE*,META-INF/license/*,META-INF/NOTICE*,META-INF/licenses/*</includes>
-              <outputDirectory>${project.build.directory}/licenses</outputDirectory>
-              <useSubDirectoryPerArtifact>true</useSubDirectoryPerArtifact>
             </configuration>
           </execution>
         </executions>
@@ -166,6 +148,11 @@
                   <src>${project.basedir}/../LICENSE</src>
                   <dst>/usr/share/doc/rollcall/copyright</dst>
                 </data>
+                <data>
+                  <type>file</type>
+                  <src>${project.basedir}/../NOTICE</src>
+                  <dst>/usr/share/doc/rollcall/NOTICE</dst>
+                </data>
               </dataSet>
             </configuration>
           </execution>
@@ -175,6 +162,21 @@
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
+          <execution>
+            <id>licence-texts</id>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <phase>generate-resources</phase>
+            <configuration>
+              <executable>${java.home}/bin/java</executable>
+              <arguments>
+                <argument>licenses/Collect.java</argument>
+                <argument>${installation}/lib</argument>
+                <argument>${project.build.directory}/licenses</argument>
+              </arguments>
+            </configuration>
+          </execution>
           <execution>
             <id>image-root</id>
             <goals>
@@ -186,6 +188,7 @@
               <arguments>
                 <argument>${java.home}</argument>
                 <argument>${installation}</argument>
+                <argument>${project.build.directory}/licenses</argument>
                 <argument>${root.directory}</argument>
               </arguments>
             </configuration>
