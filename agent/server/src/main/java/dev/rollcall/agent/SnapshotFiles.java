@@ -16,6 +16,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -63,9 +64,15 @@ final class SnapshotFiles {
         static Arguments parse(List<String> words, Set<String> known) throws UsageException {
             String file = null;
             List<String> flags = new ArrayList<>();
+            boolean options = true;
             for (int i = 0; i < words.size(); i++) {
-                String word = words.get(i);
-                if (!word.startsWith("-")) {
+                // The other commands also accept -wjson.
+                String word = options ? words.get(i).replaceFirst("(?i)^-w(?=json$|table$)", "-w=") : words.get(i);
+                if (options && word.equals("--")) {
+                    options = false;
+                    continue;
+                }
+                if (!options || !word.startsWith("-")) {
                     if (file != null) {
                         throw new UsageException("unexpected argument '" + word + "'");
                     }
@@ -129,7 +136,7 @@ final class SnapshotFiles {
         Arguments arguments = Arguments.parse(words, STATUS_FLAGS);
         @Nullable String format = null;
         for (String flag : arguments.flags()) {
-            format = flag.substring(flag.indexOf('=') + 1);
+            format = flag.substring(flag.indexOf('=') + 1).toLowerCase(Locale.ROOT);
             if (!format.equals("json") && !format.equals("table")) {
                 throw new UsageException("unknown format '" + format + "'");
             }

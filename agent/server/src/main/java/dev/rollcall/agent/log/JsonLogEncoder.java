@@ -36,6 +36,7 @@ final class JsonLogEncoder extends EncoderBase<ILoggingEvent> {
             object.writeStringField(
                     "ts", Instant.ofEpochMilli(event.getTimeStamp()).toString());
             object.writeStringField("caller", event.getLoggerName());
+            object.writeStringField("logger", event.getLoggerName()); // the key of release 8a8d120
             object.writeStringField("thread", event.getThreadName());
             object.writeStringField("msg", event.getFormattedMessage());
             List<KeyValuePair> pairs = event.getKeyValuePairs();

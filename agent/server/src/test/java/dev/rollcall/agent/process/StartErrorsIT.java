@@ -51,14 +51,6 @@ class StartErrorsIT {
     }
 
     @Test
-    void refusesRequestLimitAboveHeap() {
-        assertFails(
-                FAILURE,
-                "--max-request-bytes 133169152 is too large for this heap (-Xmx)",
-                "--max-request-bytes=133169152");
-    }
-
-    @Test
     void refusesInvalidServicesFile() throws IOException {
         Path file = directory.resolve("services.yaml");
         Files.writeString(file, "services:\n  - name: orders\n    prot: 80\n");

@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class CheckConfig {
     private static final String EXEC = "exec:";
     private static final String TTL = "ttl:";
+    private static final Pattern URL_WITH_PATH = Pattern.compile("(?i)https?://[^/?#]+[/?#].*");
 
     private static final List<String> TYPES = List.of("http", "tcp", "grpc", "command", "ttl");
     private static final List<String> COMMON = List.of("id", "name", "notes", "deregister-after");
@@ -39,6 +41,52 @@ final class CheckConfig {
             return new CheckAction.Ttl(Values.duration(text.substring(TTL.length())));
         }
         return CheckAction.parse(text);
+    }
+
+    /**
+     * Splits the value of a variable into checks. A comma in the path or query of an HTTP URL belongs to that URL, unless a
+     * valid check follows it.
+     *
+     * @param warnings receives a warning if a comma can be meant either way
+     */
+    static List<String> split(String variable, String text, List<String> warnings) {
+        List<String> checks = new ArrayList<>();
+        StringBuilder commas = new StringBuilder();
+        for (String part : text.split(",", -1)) {
+            commas.append(',');
+            if (part.isBlank()) {
+                continue;
+            }
+            int last = checks.size() - 1;
+            boolean inUrl = last >= 0
+                    && URL_WITH_PATH.matcher(checks.get(last)).matches()
+                    && !Character.isWhitespace(part.charAt(0));
+            // The warnings must not contain the URL, which can have a secret.
+            if (inUrl && !isCheck(part.strip())) {
+                checks.set(last, checks.get(last) + commas + part.strip());
+                if (part.contains(":")) {
+                    warnings.add(variable + ": the text after a comma is not a valid check, so it is part of the URL of"
+                            + " check " + checks.size() + ": correct it, or write the comma as %2C");
+                }
+            } else {
+                if (inUrl && checks.get(last).contains("?")) {
+                    warnings.add(variable + ": a comma ends the query of check " + checks.size() + " and starts another"
+                            + " check: write %2C for a comma in the URL, or a space after a comma between checks");
+                }
+                checks.add(part.strip());
+            }
+            commas.setLength(0);
+        }
+        return checks;
+    }
+
+    private static boolean isCheck(String text) {
+        try {
+            parse(text);
+            return true;
+        } catch (ConfigException | InvalidServiceException e) {
+            return false;
+        }
     }
 
     /** Splits a command at spaces; there are no quotes. */

@@ -4,6 +4,7 @@ import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.AgentConfig.AutoCompaction;
 import dev.rollcall.agent.config.ConfigException;
 import dev.rollcall.agent.config.ConfiguredRole;
+import dev.rollcall.agent.config.HeapShares;
 import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.config.LogFormat;
 import dev.rollcall.agent.config.LogLevel;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConfigLoader {
     private static final long DEFAULT_QUOTA_BYTES = 2L << 30;
-    private static final Duration MIN_PROGRESS_INTERVAL = Duration.ofMillis(100);
+    static final Duration MIN_PROGRESS_INTERVAL = Duration.ofMillis(100);
 
     private final Settings settings;
     private final Map<String, String> environment;
@@ -85,14 +86,20 @@ public final class ConfigLoader {
                 Values.read(settings.get(Flag.UI_WRITES), false, Values::goBool));
         AgentConfig.Tls tls =
                 TlsFlags.read(settings, name, role, ClusterFlags.isFirstStart(dataDir), listeners, cluster, warnings);
-        List<ServiceDefinition> services = ServiceFlags.read(settings, defaultAddress(advertise));
+        List<ServiceDefinition> services = ServiceFlags.read(settings, defaultAddress(advertise), warnings);
+        warnOfDetectedAddress(role, advertise, cluster, services);
+        if (!http.isEmpty() && !listen.isEmpty()) {
+            warnings.add(
+                    "--listen-client-urls serve gRPC only because of --listen-client-http-urls: send lookups and probes"
+                            + " to " + http.get(0) + ", or remove that flag");
+        }
         return new AgentConfig(
                 new AgentConfig.Identity(role, name, settings.has(Flag.NAME) ? name : hostName, hostName),
                 new AgentConfig.Storage(dataDir, snapshots(), autoCompaction()),
                 listeners,
                 tls,
                 cluster,
-                limits(cluster.timing().electionMs()),
+                limits(role, cluster.timing().electionMs()),
                 discovery(services),
                 AuthFlags.read(settings),
                 new AgentConfig.Log(
@@ -168,7 +175,7 @@ public final class ConfigLoader {
         if (!flag.voterOnly()) {
             return;
         }
-        if (given.onStartLine()) {
+        if (given.onStartLine() && !DeprecatedFlags.isIgnoredOnClient(flag, given)) {
             throw new ConfigException(
                     given.origin() + " contradicts --join: a client agent has no store; drop one of the two");
         }
@@ -231,13 +238,15 @@ public final class ConfigLoader {
         return !url.wildcard() && url.port() != 0;
     }
 
-    /** Refuses a port that is used twice: Vert.x would distribute its connections over both servers. */
+    /** Ignores a flag with a port that is used twice: Vert.x would distribute its connections over both servers. */
     private List<HttpUrl> additionalListenUrls(Flag flag, List<HttpUrl> taken) throws ConfigException {
         Settings.Setting given = settings.get(flag);
         List<HttpUrl> urls = Values.read(given, List.of(), Values::urls);
         for (HttpUrl url : urls) {
             if (given != null && url.port() != 0 && taken.stream().anyMatch(url::isSameAddress)) {
-                throw given.wrong(url + " is already used by another --listen flag: choose another port");
+                warnings.add(given.origin() + " is ignored: " + url
+                        + " is already used by another --listen flag; choose another port");
+                return List.of();
             }
         }
         return urls;
@@ -251,7 +260,45 @@ public final class ConfigLoader {
         return HostAddress.isLoopback(host) ? null : host;
     }
 
-    private AgentConfig.Limits limits(int electionMs) throws ConfigException {
+    /** Warns if services get another address than the host of the client URL, which release 8a8d120 gives them. */
+    private void warnOfDetectedAddress(
+            ConfiguredRole role,
+            List<HttpUrl> advertise,
+            AgentConfig.Cluster cluster,
+            List<ServiceDefinition> services) {
+        boolean fromUrl = role == ConfiguredRole.VOTER || settings.has(Flag.ADVERTISE_CLIENT_URLS);
+        if (!fromUrl || advertise.isEmpty() || services.stream().allMatch(service -> service.address() != null)) {
+            return;
+        }
+        String host = advertise.get(0).host();
+        String peerHost = cluster.bootstrap().initialAdvertisePeerUrls().stream()
+                .map(HttpUrl::host)
+                .filter(each -> !HostAddress.isLoopback(each))
+                .findFirst()
+                .orElse(host);
+        if (role != ConfiguredRole.VOTER || !host.equals(peerHost)) {
+            warnings.add("services without an address get the address at which the members reach this host, not " + host
+                    + " of the client URL: to choose one, set --service-address, or 'address' in the services file");
+        }
+    }
+
+    /** Reduces a request size that the peer protocol or the heap of a voter does not allow. */
+    private int maxRequestBytes(ConfiguredRole role) throws ConfigException {
+        Settings.Setting given = settings.get(Flag.MAX_REQUEST_BYTES);
+        int requested = number(Flag.MAX_REQUEST_BYTES, 1_572_864, 1, 1 << 30);
+        long heap = role == ConfiguredRole.VOTER ? HeapShares.ofThisProcess().requestBytes() : Long.MAX_VALUE;
+        int largest = (int) Math.min(heap, AgentConfig.Limits.LARGEST_REQUEST_BYTES);
+        if (given == null || requested <= largest) {
+            return requested;
+        }
+        warnings.add(given.origin() + " " + requested + " is reduced to " + largest
+                + (largest == heap
+                        ? ", the most that this heap (-Xmx) allows: set that value or increase the heap"
+                        : ", the most that members can replicate: set that value"));
+        return largest;
+    }
+
+    private AgentConfig.Limits limits(ConfiguredRole role, int electionMs) throws ConfigException {
         long quota = Values.read(
                 settings.get(Flag.QUOTA_BACKEND_BYTES),
                 0L,
@@ -267,7 +314,7 @@ public final class ConfigLoader {
                 });
         return new AgentConfig.Limits(
                 number(Flag.MAX_TXN_OPS, 128, 1, 1_000_000),
-                number(Flag.MAX_REQUEST_BYTES, 1_572_864, 1, AgentConfig.Limits.LARGEST_REQUEST_BYTES),
+                maxRequestBytes(role),
                 // etcd's default is the largest unsigned 32-bit number, so that value must be accepted.
                 number(Flag.MAX_CONCURRENT_STREAMS, 20_000, 1, 0xFFFF_FFFFL),
                 new AgentConfig.Keepalive(
@@ -311,10 +358,6 @@ public final class ConfigLoader {
     private static List<String> logOutputs(String text) throws ConfigException {
         Set<String> outputs = new LinkedHashSet<>();
         for (String output : Values.list(text)) {
-            if (output.equals("systemd/journal")) {
-                throw new ConfigException(
-                        "systemd/journal is not supported: use stderr, which systemd sends to the journal");
-            }
             outputs.add(output.equals("default") ? "stderr" : output);
         }
         if (outputs.isEmpty()) {

@@ -8,16 +8,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Flags of etcd that an agent does not implement. Flags without an effect on clients or operators are ignored; the others
- * are refused with a reason. Names and defaults: etcd v3.4 to v3.7, {@code server/etcdmain/config.go} and {@code
+ * Flags of etcd that an agent does not implement. They are ignored with a warning, except those that would make the agent
+ * join another cluster or start less secure than requested. A flag that a release has accepted is never refused. Names and defaults: etcd v3.4 to v3.7, {@code server/etcdmain/config.go} and {@code
  * server/embed/config.go}.
  */
 final class EtcdFlags {
     private static final String DISCOVERY = "is not supported: use --initial-cluster or --discovery-endpoints";
-    private static final String LOG_DIR = "is not supported: the log is in --data-dir";
-    private static final String OLD_API = "is not supported: etcd's v2 API is not served";
-    private static final String ROTATION = "is not supported: let logrotate rotate the file, with copytruncate";
-    private static final String PROXY = "is not supported: use --join to start a forwarding agent";
+    private static final String LOG_DIR = "the log is in --data-dir";
+    private static final String OLD_API = "etcd's v2 API is not served; use the v3 API";
+    private static final String ROTATION = "log files are not rotated; use logrotate with copytruncate";
+    private static final String PROXY = "the agent is no v2 proxy; use --join to start a forwarding agent";
 
     /**
      * A flag of etcd that an agent does not implement.
@@ -26,12 +26,14 @@ final class EtcdFlags {
      * @param bool whether the flag takes no separate value
      * @param harmless values that request what an agent does anyway
      * @param refusal reason to refuse the flag; null if it is ignored
+     * @param instead what happens instead of what an ignored flag requests; null if clients and operators notice no difference
      */
     record UnsupportedFlag(
             String name,
             boolean bool,
             Set<String> harmless,
-            @Nullable String refusal) {}
+            @Nullable String refusal,
+            @Nullable String instead) {}
 
     /** Former names of flags that an agent implements. */
     static final Map<String, Flag> RENAMED = Map.of(
@@ -40,6 +42,10 @@ final class EtcdFlags {
             "experimental-snapshot-catch-up-entries", Flag.SNAPSHOT_CATCHUP_ENTRIES,
             "experimental-watch-progress-notify-interval", Flag.WATCH_PROGRESS_NOTIFY_INTERVAL,
             "experimental-peer-skip-client-san-verification", Flag.PEER_SKIP_CLIENT_SAN_VERIFICATION);
+
+    /** Flags of etcd 3.3, with their successors. They are accepted with an empty value, and their variables are ignored. */
+    static final Map<String, Flag> REPLACED =
+            Map.of("ca-file", Flag.TRUSTED_CA_FILE, "peer-ca-file", Flag.PEER_TRUSTED_CA_FILE);
 
     private static final Map<String, UnsupportedFlag> BY_NAME = new HashMap<>();
 
@@ -57,7 +63,8 @@ final class EtcdFlags {
                 "unsafe-no-fsync memory-mlock experimental-initial-corrupt-check"
                         + " experimental-compact-hash-check-enabled experimental-enable-lease-checkpoint"
                         + " experimental-enable-lease-checkpoint-persist experimental-memory-mlock"
-                        + " experimental-txn-mode-write-with-shared-buffer experimental-stop-grpc-service-on-defrag");
+                        + " experimental-txn-mode-write-with-shared-buffer experimental-stop-grpc-service-on-defrag"
+                        + " stop-grpc-service-on-defrag");
         // Connections.
         ignore("raft-read-timeout raft-write-timeout cors");
         ignoreBool("false", "socket-reuse-port socket-reuse-address enable-grpc-gateway");
@@ -74,7 +81,7 @@ final class EtcdFlags {
         add(null, false, "metrics", "basic");
         // Always on in an agent.
         ignoreBool("true", "pre-vote initial-election-tick-advance");
-        // Timeouts of discovery, and options of features that are refused themselves: the v2 proxy and log rotation.
+        // Timeouts of discovery, and options of the v2 proxy and log rotation.
         ignore("discovery-dial-timeout"
                 + " discovery-request-timeout discovery-keepalive-time discovery-keepalive-timeout proxy-failure-wait"
                 + " proxy-refresh-interval proxy-dial-timeout proxy-write-timeout proxy-read-timeout"
@@ -82,11 +89,14 @@ final class EtcdFlags {
         add(null, false, "discovery-fallback", "proxy", "exit");
 
         refuse(DISCOVERY, "discovery discovery-srv discovery-srv-name discovery-proxy");
-        refuse(LOG_DIR, "wal-dir");
-        add(ROTATION, true, "enable-log-rotation", "false");
-        add(OLD_API, true, "enable-v2", "false");
-        refuse(OLD_API, "experimental-enable-v2v3");
-        add(PROXY, false, "proxy", "off");
+        REPLACED.forEach((name, successor) -> refuse("is not supported: use --" + successor.flag(), name));
+
+        explain(LOG_DIR, false, "wal-dir");
+        explain(ROTATION, true, "enable-log-rotation", "false");
+        explain(OLD_API, true, "enable-v2", "false");
+        explain(OLD_API, false, "experimental-enable-v2v3");
+        explain(PROXY, false, "proxy", "off");
+        explain("the limit is that of --max-learners", false, "experimental-max-learners");
     }
 
     private EtcdFlags() {}
@@ -135,6 +145,10 @@ final class EtcdFlags {
     }
 
     private static void add(@Nullable String refusal, boolean bool, String name, String... harmless) {
-        BY_NAME.put(name, new UnsupportedFlag(name, bool, Set.of(harmless), refusal));
+        BY_NAME.put(name, new UnsupportedFlag(name, bool, Set.of(harmless), refusal, null));
+    }
+
+    private static void explain(String instead, boolean bool, String name, String... harmless) {
+        BY_NAME.put(name, new UnsupportedFlag(name, bool, Set.of(harmless), null, instead));
     }
 }

@@ -477,7 +477,12 @@ public enum Flag {
             "128",
             "Maximum number of operations in each branch of a transaction.",
             Trait.VOTER),
-    MAX_REQUEST_BYTES(Section.LIMITS, "max-request-bytes", "BYTES", "1572864", "Maximum size of a client request."),
+    MAX_REQUEST_BYTES(
+            Section.LIMITS,
+            "max-request-bytes",
+            "BYTES",
+            "1572864",
+            "Maximum size of a client request. A value that is too large for the heap of a voter is reduced with a warning."),
     MAX_CONCURRENT_STREAMS(
             Section.LIMITS,
             "max-concurrent-streams",

@@ -36,7 +36,7 @@ public final class FlagHelp {
                 overrides `ETCD_<NAME>`; the latter is only read for flags that etcd has. Durations need a unit: `500ms`, `10s`,
                 `1h30m`. Empty variables are ignored. An empty flag, such as `--log-level=`, means the default if etcd accepts it.
 
-                Other flags of etcd are refused with a reason, or ignored with a warning if they have no effect in Rollcall. A TLS
+                Other flags of etcd are [ignored with a warning, or refused with a reason](compatibility.md#flags). A TLS
                 flag that would have no effect is an error, so that an agent never starts less secure than configured.
 
                 Exit codes: 2 for invalid flags, variables and configuration files, 1 for all other errors.
@@ -69,6 +69,9 @@ public final class FlagHelp {
                 The variables of service flags are `ROLLCALL_APP_*`. `ROLLCALL_SERVICE_*` is never read, because Kubernetes injects
                 such variables for a Service named rollcall. `*_PORT` values that begin with `tcp://` are ignored for the same reason.
 
+                In `ROLLCALL_APP_CHECK`, a comma in the path or query of an HTTP URL belongs to the URL, unless a space or a valid
+                check follows it: `http://127.0.0.1:8080/health?include=db,cache` is one check.
+
                 ## Configuration file
 
                 `--config-file` reads a file in the format of etcd's `etcd.conf.yml`: the flag names above are the keys, and TLS flags
@@ -79,7 +82,7 @@ public final class FlagHelp {
                 ## Log files
 
                 Log files are appended to and stay open: rotate them with logrotate and its option `copytruncate`.
-                `--enable-log-rotation` is refused. A blocked output delays neither the agent nor the other outputs; its lines are
+                `--enable-log-rotation` is ignored. A blocked output delays neither the agent nor the other outputs; its lines are
                 dropped and counted.
 
                 ## Services file

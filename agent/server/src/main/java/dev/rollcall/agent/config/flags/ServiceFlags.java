@@ -39,19 +39,22 @@ final class ServiceFlags {
      * Reads the services.
      *
      * @param defaultAddress address of services that do not set one; null if it is not known yet
+     * @param warnings receives the warnings to log at startup
      */
-    static List<ServiceDefinition> read(Settings settings, @Nullable String defaultAddress) throws ConfigException {
-        return new ServiceFlags(settings, defaultAddress).services();
+    static List<ServiceDefinition> read(Settings settings, @Nullable String defaultAddress, List<String> warnings)
+            throws ConfigException {
+        return new ServiceFlags(settings, defaultAddress).services(warnings);
     }
 
-    private List<ServiceDefinition> services() throws ConfigException {
+    private List<ServiceDefinition> services(List<String> warnings) throws ConfigException {
         Settings.Setting service = settings.get(Flag.SERVICE);
         Settings.Setting file = settings.get(Flag.SERVICES_FILE);
         if (service == null) {
             requireNoServiceFlags();
             return file == null
                     ? List.of()
-                    : distinct(Values.read(file, List.of(), name -> ServicesFile.read(Path.of(name), defaultAddress)));
+                    : distinct(Values.read(
+                            file, List.of(), name -> ServicesFile.read(Path.of(name), defaultAddress, warnings)));
         }
         if (file != null) {
             throw new ConfigException(

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,20 +19,25 @@ final class ServicesFile {
             List.of("name", "id", "address", "port", "zone", "weight", "tags", "meta", "ttl", "checks");
 
     private final @Nullable String defaultAddress;
+    private final Consumer<String> warnings;
 
-    private ServicesFile(@Nullable String defaultAddress) {
+    private ServicesFile(@Nullable String defaultAddress, Consumer<String> warnings) {
         this.defaultAddress = defaultAddress;
+        this.warnings = warnings;
     }
 
     /**
      * Reads a file.
      *
      * @param defaultAddress address of services that do not set one; null if it is not known yet
+     * @param warnings receives the warnings to log at startup
      */
-    static List<ServiceDefinition> read(Path file, @Nullable String defaultAddress) throws ConfigException {
+    static List<ServiceDefinition> read(Path file, @Nullable String defaultAddress, List<String> warnings)
+            throws ConfigException {
         String text = Values.file(file);
         try {
-            return new ServicesFile(defaultAddress).services(YamlNode.parse(text));
+            return new ServicesFile(defaultAddress, warning -> warnings.add(file + ": " + warning))
+                    .services(YamlNode.parse(text));
         } catch (ConfigException e) {
             throw new ConfigException(file + ": " + e.line());
         }
@@ -70,7 +76,7 @@ final class ServicesFile {
         }
     }
 
-    private static void apply(ServiceDefinition.Builder service, YamlNode.Entry entry) throws ConfigException {
+    private void apply(ServiceDefinition.Builder service, YamlNode.Entry entry) throws ConfigException {
         switch (entry.key()) {
             case "name", "port" -> {
                 // Already read: the builder needs them.
@@ -95,6 +101,8 @@ final class ServicesFile {
                 List<YamlNode> checks = sequence(entry.value(), "checks");
                 if (checks.isEmpty()) {
                     service.withoutPortCheck();
+                    warnings.accept(entry.place() + ": 'checks: []' means that the instance is always passing: to check"
+                            + " its TCP port, remove the key 'checks'");
                 }
                 for (YamlNode check : checks) {
                     service.check(CheckConfig.parse(mapping(check, "a check")));

@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.EnumSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -68,7 +69,8 @@ final class Settings {
 
     private final Map<Flag, Setting> given = new EnumMap<>(Flag.class);
     private final List<String> warnings = new ArrayList<>();
-    private final List<String> ignoredFlags = new ArrayList<>();
+    /** Flags of etcd without an effect, by their origin. */
+    private final Map<String, EtcdFlags.UnsupportedFlag> ignoredFlags = new LinkedHashMap<>();
 
     private Settings() {}
 
@@ -88,14 +90,16 @@ final class Settings {
                 .removeIf(each -> DEFAULT_IF_EMPTY.contains(each.getKey())
                         && each.getValue().value().isEmpty());
         Setting file = settings.get(Flag.CONFIG_FILE);
-        return file == null ? settings : ofFile(file, settings);
+        Settings effective = file == null ? settings : ofFile(file, settings);
+        DeprecatedFlags.replaceValues(effective.given, effective.warnings);
+        return effective;
     }
 
     /** Reads the configuration file, which replaces all other sources, as in etcd. */
     private static Settings ofFile(Setting file, Settings others) throws ConfigException {
         Settings settings = new Settings();
         ConfigFile.read(Path.of(file.value()), settings);
-        List<String> ignored = new ArrayList<>(others.ignoredFlags);
+        List<String> ignored = new ArrayList<>(others.ignoredFlags.keySet());
         others.given.forEach((flag, setting) -> {
             if (flag != Flag.CONFIG_FILE) {
                 ignored.add(setting.origin());
@@ -134,8 +138,16 @@ final class Settings {
     /** Warnings to log at startup. */
     List<String> warnings() {
         List<String> all = new ArrayList<>(warnings);
-        if (!ignoredFlags.isEmpty()) {
-            all.add("ignored etcd flags that have no effect in Rollcall: " + String.join(", ", ignoredFlags));
+        List<String> unnoticed = new ArrayList<>();
+        ignoredFlags.forEach((origin, flag) -> {
+            if (flag.instead() == null) {
+                unnoticed.add(origin);
+            } else {
+                all.add(origin + " is ignored: " + flag.instead());
+            }
+        });
+        if (!unnoticed.isEmpty()) {
+            all.add("ignored etcd flags that have no effect in Rollcall: " + String.join(", ", unnoticed));
         }
         return all;
     }
@@ -212,6 +224,11 @@ final class Settings {
         List<String> values = new ArrayList<>();
         if (flag.repeated() && before != null) {
             values.addAll(before.values());
+            if (flag == Flag.CHECK && values.size() == 1) {
+                warnings.add(
+                        origin + " is repeated, and all of its checks have to pass: to run only the last one, remove"
+                                + " the others");
+            }
         }
         values.add(value);
         given.put(flag, new Setting(List.copyOf(values), origin, true));
@@ -228,7 +245,7 @@ final class Settings {
             }
         }
         if (EtcdFlags.isIgnored(unsupported, origin, read)) {
-            ignoredFlags.add(origin);
+            ignoredFlags.put(origin, unsupported);
         }
     }
 
@@ -237,7 +254,9 @@ final class Settings {
             @Nullable String variable = given.containsKey(flag) ? null : variable(flag, environment);
             if (variable != null) {
                 String value = String.valueOf(environment.get(variable));
-                List<String> values = flag.repeated() ? Values.list(value) : List.of(value);
+                List<String> values = flag == Flag.CHECK
+                        ? CheckConfig.split(variable, value, warnings)
+                        : flag.repeated() ? Values.list(value) : List.of(value);
                 if (!values.isEmpty()) {
                     given.put(flag, new Setting(values, variable, false));
                 }
@@ -260,7 +279,10 @@ final class Settings {
         for (String name : found) {
             EtcdFlags.UnsupportedFlag unsupported = EtcdFlags.named(name);
             @Nullable String variable = variable(environmentName(name), true, environment);
-            if (unsupported != null && variable != null) {
+            Flag successor = EtcdFlags.REPLACED.get(name);
+            if (successor != null) {
+                warnings.add(variable + " is ignored: use --" + successor.flag());
+            } else if (unsupported != null && variable != null) {
                 ignoreOrRefuse(unsupported, variable, String.valueOf(environment.get(variable)));
             }
         }

@@ -9,7 +9,9 @@ import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.Problem;
 import dev.rollcall.agent.http.RequestFailures;
 import dev.rollcall.registry.Registry;
+import dev.rollcall.registry.dns.DnsAnswer;
 import dev.rollcall.registry.dns.DnsResolver;
+import dev.rollcall.registry.dns.DnsZone;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -18,6 +20,7 @@ import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.Subscription;
 import dev.rollcall.registry.table.TableSnapshot;
 import io.netty.handler.codec.dns.DnsRecordType;
+import io.netty.handler.codec.dns.DnsResponseCode;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpHeaders;
@@ -290,8 +293,21 @@ public final class DiscoveryRoutes {
             return;
         }
         if (isReady(context)) {
-            respond(context, dns.resolveShort(name, type).toJson());
+            respond(context, lookUp(name, type).toJson());
         }
+    }
+
+    /** A name that looks complete but has no records may be a short one: {@code orders.}, or a service named rollcall. */
+    private DnsAnswer lookUp(String name, DnsRecordType type) {
+        DnsAnswer answer = dns.resolveShort(name, type);
+        if (!answer.answers().isEmpty()) {
+            return answer;
+        }
+        DnsAnswer service = dns.resolveShort(
+                name + (name.endsWith(".") ? "" : ".") + "service." + DnsZone.DEFAULT_DOMAIN + ".", type);
+        boolean exists =
+                service.code().equals(DnsResponseCode.NOERROR) && !answer.code().equals(DnsResponseCode.NOERROR);
+        return exists || !service.answers().isEmpty() ? service : answer;
     }
 
     /** Returns a record type by name or number; null if it is not supported. */

@@ -53,8 +53,9 @@ class CompatibilityPageTest {
         Map<String, TreeSet<String>> states = new TreeMap<>();
         for (EtcdFlags.UnsupportedFlag flag : EtcdFlags.all()) {
             String refusal = flag.refusal();
+            String ignored = flag.instead() == null ? "ignored" : "ignored: " + flag.instead();
             states.computeIfAbsent(
-                            refusal == null ? "ignored" : "refused, because it " + refusal, state -> new TreeSet<>())
+                            refusal == null ? ignored : "refused, because it " + refusal, state -> new TreeSet<>())
                     .add("`--" + flag.name() + "`");
         }
         StringBuilder rows = new StringBuilder();

@@ -169,12 +169,7 @@ class ConfigLoaderTest {
                         + " http://host:port",
                 "--listen-peer-urls unix://a|--listen-peer-urls: 'unix://a': only --listen-client-urls takes unix://,"
                         + " use http://host:port",
-                "--listen-metrics-urls unixs://a|--listen-metrics-urls: 'unixs://a': only --listen-client-urls takes"
-                        + " unixs://, use http://host:port",
                 "--listen-client-urls unix://|--listen-client-urls: 'unix://' needs a path of at most 107 bytes",
-                "--listen-client-http-urls http://a:1 --listen-metrics-urls"
-                        + " http://a:2,http://a:1|--listen-metrics-urls: http://a:1 is already used by another --listen"
-                        + " flag: choose another port",
                 "--role observer|--role: 'observer' is not one of voter, client, auto",
                 "--role client|a client agent needs the address of a member: add --join host:port",
                 "--role voter --join a:1|--role voter and --join contradict each other: --join makes a client,"
@@ -202,11 +197,7 @@ class ConfigLoaderTest {
                 "--drain-delay 5|--drain-delay: '5' is not a time with a unit such as 500ms, 10s or 5m",
                 "--log-level loud|--log-level: 'loud' is not one of debug, info, warn, error, dpanic, panic, fatal",
                 "--log-format xml|--log-format: 'xml' is not one of text, json, console",
-                "--log-outputs=|--log-outputs: no output given: expected stderr, stdout or a file",
-                "--log-outputs systemd/journal|--log-outputs: systemd/journal is not supported: use stderr, which"
-                        + " systemd sends to the journal",
-                "--enable-log-rotation|--enable-log-rotation is not supported: let logrotate rotate the file, with"
-                        + " copytruncate",
+                "--log-outputs=,|--log-outputs: no output given: expected stderr, stdout or a file",
                 "--max-txn-ops=|--max-txn-ops: '' is not a whole number from 1 to 1000000",
                 "--initial-cluster=|--initial-cluster: no member given: expected name=http://host:port",
                 "--config-file /none|/none does not exist",
@@ -215,9 +206,9 @@ class ConfigLoaderTest {
                 "--discovery-token t --discovery-endpoints h:1 --initial-cluster default=http://localhost:2380"
                         + "|--discovery-endpoints: contradicts --initial-cluster: use one of them",
                 "--discovery-token a/b --discovery-endpoints h:1|--discovery-token: is not valid: use a word without '/'",
-                "--wal-dir x|--wal-dir is not supported: the log is in --data-dir",
-                "--proxy on|--proxy is not supported: use --join to start a forwarding agent",
-                "--enable-v2|--enable-v2 is not supported: etcd's v2 API is not served",
+                "--ca-file x|--ca-file is not supported: use --trusted-ca-file",
+                "--grpc-keepalive-interval=often|--grpc-keepalive-interval: 'often' is not a time with a unit such as"
+                        + " 500ms, 10s or 5m",
                 "--client-cert-auth=maybe|--client-cert-auth: 'maybe' is neither true nor false",
             })
     void errorsNameTheFix(String line, String message) {

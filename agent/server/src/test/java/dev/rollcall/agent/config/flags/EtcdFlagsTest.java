@@ -2,6 +2,7 @@ package dev.rollcall.agent.config.flags;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -66,6 +67,16 @@ class EtcdFlagsTest {
         TreeMap<String, Boolean> expected = new TreeMap<>();
         Stream.of(ALL.strip().split("\\s+", -1))
                 .forEach(name -> expected.put(name.replace("=", ""), name.endsWith("=")));
+        // Not in these versions of etcd, but accepted by release 8a8d120.
+        expected.putAll(Map.of(
+                "ca-file",
+                false,
+                "peer-ca-file",
+                false,
+                "experimental-max-learners",
+                false,
+                "stop-grpc-service-on-defrag",
+                true));
         assertEquals(expected, known);
     }
 }

@@ -144,7 +144,10 @@ class TlsFlagsTest {
                 load(CLIENT.replace("https://a:1", "https://a:1,http://a:1")
                                 + " --trusted-ca-file DIR/ca.crt --listen-client-http-urls http://a:3")
                         .log()
-                        .warnings());
+                        .warnings()
+                        .stream()
+                        .filter(warning -> warning.contains("certificate"))
+                        .toList());
         assertEquals(
                 List.of(), load(CLIENT + " --trusted-ca-file DIR/ca.crt").log().warnings());
         assertEquals(

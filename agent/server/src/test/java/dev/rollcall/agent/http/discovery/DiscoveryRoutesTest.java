@@ -289,6 +289,23 @@ class DiscoveryRoutesTest {
     }
 
     @Test
+    void resolvesShortNamesThatLookComplete() {
+        agent.start().put("orders", "o1", Status.PASSING);
+        agent.put("rollcall", "r1", Status.PASSING);
+        for (String name : new String[] {"orders.", "o1.orders.", "rollcall", "r1.rollcall"}) {
+            assertEquals(
+                    1,
+                    agent.get("/resolve?name=" + name)
+                            .json()
+                            .getJsonArray("Answer")
+                            .size(),
+                    name);
+        }
+        assertEquals(0, agent.get("/resolve?name=orders.&type=AAAA").json().getInteger("Status"));
+        assertEquals(5, agent.get("/resolve?name=example.org.").json().getInteger("Status"));
+    }
+
+    @Test
     void resolvesNames() {
         agent.start().put("orders", "o1", Status.PASSING);
         JsonObject srv = agent.get("/resolve?name=orders&type=SRV").json();
