@@ -7,6 +7,7 @@ import dev.rollcall.agent.config.ConfiguredRole;
 import dev.rollcall.agent.config.HeapShares;
 import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.config.OpenFileLimit;
+import dev.rollcall.agent.config.Version;
 import dev.rollcall.agent.config.flags.Flag;
 import dev.rollcall.agent.dns.DnsServer;
 import dev.rollcall.agent.etcd.rpc.EtcdGrpcService;
@@ -130,6 +131,14 @@ public final class Agent {
             log.warn("{}", warning);
         }
         this.connections = new ClientConnections(Math.min(heap.connections(), files.clientConnections()), memory);
+        metrics.gauge(
+                "rollcall_build_info",
+                "The version and the commit of this agent's build, in the labels.",
+                () -> 1,
+                "version",
+                Version.ROLLCALL,
+                "commit",
+                Version.COMMIT);
         LimitMetrics limits = new LimitMetrics(metrics);
         limits.clients(connections, memory);
         limits.log();
@@ -273,6 +282,7 @@ public final class Agent {
      */
     public static int run(AgentConfig config) {
         HostResolver.shortenJvmCache();
+        log.info("rollcall {}, commit {}", Version.ROLLCALL, Version.COMMIT);
         config.log().warnings().forEach(log::warn);
         AtomicBoolean failed = new AtomicBoolean();
         try {

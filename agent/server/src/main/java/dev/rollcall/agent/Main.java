@@ -149,6 +149,7 @@ public final class Main {
     private int version() {
         out.println("rollcall " + Version.ROLLCALL);
         out.println("etcd API " + Version.ETCD_SERVER);
+        out.println("commit " + Version.COMMIT);
         return 0;
     }
 

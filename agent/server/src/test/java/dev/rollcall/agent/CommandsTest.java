@@ -351,7 +351,8 @@ class CommandsTest {
         assertTrue(stdout().contains("--initial-cluster "));
         assertEquals(0, run("--version"));
         assertTrue(Version.ROLLCALL.matches("\\d+\\.\\d+\\.\\d+.*"), Version.ROLLCALL);
-        assertEquals("rollcall " + Version.ROLLCALL + "\netcd API 3.7.1\n", stdout());
+        assertTrue(Version.COMMIT.matches("[0-9a-f]{12}(-dirty)?|unknown"), Version.COMMIT);
+        assertEquals("rollcall " + Version.ROLLCALL + "\netcd API 3.7.1\ncommit " + Version.COMMIT + "\n", stdout());
     }
 
     @Test

@@ -8,7 +8,10 @@ import java.util.Properties;
 /** Version of this build and of the APIs that it implements. */
 public final class Version {
     /** Version of Rollcall, set by the build. */
-    public static final String ROLLCALL = read();
+    public static final String ROLLCALL = read("version");
+
+    /** Commit of this build: 12 hexadecimal digits, with {@code -dirty} for a changed tree; {@code unknown} without Git. */
+    public static final String COMMIT = read("commit");
 
     /** The etcd release whose API is implemented. */
     public static final String ETCD_SERVER = "3.7.1";
@@ -27,13 +30,13 @@ public final class Version {
 
     private Version() {}
 
-    private static String read() {
+    private static String read(String name) {
         Properties build = new Properties();
         try (InputStream file = Version.class.getResourceAsStream("version.properties")) {
             build.load(file);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return build.getProperty("version");
+        return build.getProperty(name);
     }
 }

@@ -111,7 +111,9 @@ public final class OperatorRoutes {
         if (!storage.isEmpty()) {
             versions.put("storage", storage);
         }
-        return versions.put("rollcall", Version.ROLLCALL).encode();
+        return versions.put("rollcall", Version.ROLLCALL)
+                .put("commit", Version.COMMIT)
+                .encode();
     }
 
     private static void metrics(MetricsPage page, RoutingContext context) {

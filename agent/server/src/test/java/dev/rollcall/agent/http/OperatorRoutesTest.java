@@ -251,10 +251,11 @@ class OperatorRoutesTest {
     void returnsVersions() throws Exception {
         assertEquals(
                 "{\"etcdserver\":\"3.7.1\",\"etcdcluster\":\"3.7.0\",\"storage\":\"3.7.0\",\"rollcall\":\""
-                        + Version.ROLLCALL + "\"}",
+                        + Version.ROLLCALL + "\",\"commit\":\"" + Version.COMMIT + "\"}",
                 member.get("/version").body());
         assertEquals(
-                "{\"etcdserver\":\"3.6.1\",\"etcdcluster\":\"3.6.0\",\"rollcall\":\"" + Version.ROLLCALL + "\"}",
+                "{\"etcdserver\":\"3.6.1\",\"etcdcluster\":\"3.6.0\",\"rollcall\":\"" + Version.ROLLCALL
+                        + "\",\"commit\":\"" + Version.COMMIT + "\"}",
                 client.get("/version").body(),
                 "a client agent returns the version of its member");
     }
