@@ -3,12 +3,15 @@ package dev.rollcall.agent.cli;
 import dev.rollcall.agent.cli.doctor.AgentApi;
 import dev.rollcall.agent.cli.doctor.CheckOutcome;
 import dev.rollcall.agent.cli.doctor.Diagnosis;
+import dev.rollcall.agent.cli.doctor.UpgradeGate;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 @Command(
         name = "doctor",
@@ -22,20 +25,33 @@ final class DoctorCommand extends RemoteCommand {
     /** A new leader is elected within this time. */
     private static final long SECOND_LOOK_MS = 2_000;
 
+    @Option(
+            names = "--upgrading",
+            description =
+                    "exit code 0 if the next agent of an upgrade may be stopped: all members are ready and have the"
+                            + " same data, and the agents in --endpoints have registered their instances. Other problems, such as"
+                            + " different versions, are warnings")
+    private boolean upgrading;
+
     @Override
     public Integer call() {
+        Predicate<CheckOutcome> decisive = upgrading ? UpgradeGate::isDecisive : check -> true;
         List<CheckOutcome> checks = examine();
         if (json()) {
-            out().println(encode(checks).encode());
+            out().println(encode(checks, decisive).encode());
         } else {
-            print(checks, out());
+            print(checks, decisive, out());
         }
-        return checks.stream().allMatch(check -> check.findings().isEmpty()) ? 0 : 1;
+        return checks.stream()
+                        .filter(decisive)
+                        .allMatch(check -> check.findings().isEmpty())
+                ? 0
+                : 1;
     }
 
     private List<CheckOutcome> examine() {
         AgentApi api = new AgentHttp(endpoints(), tls()).api(null);
-        List<CheckOutcome> checks = Diagnosis.of(api, endpoints()).checks();
+        List<CheckOutcome> checks = checks(api);
         if (checks.stream().noneMatch(CheckOutcome::mayBeTransient)) {
             return checks;
         }
@@ -45,18 +61,31 @@ final class DoctorCommand extends RemoteCommand {
             Thread.currentThread().interrupt();
             throw new CommandException("interrupted");
         }
-        return Diagnosis.of(api, endpoints()).checks();
+        return checks(api);
+    }
+
+    private List<CheckOutcome> checks(AgentApi api) {
+        return upgrading
+                ? UpgradeGate.checks(api, endpoints())
+                : Diagnosis.of(api, endpoints()).checks();
     }
 
     static void print(List<CheckOutcome> checks, PrintWriter out) {
+        print(checks, check -> true, out);
+    }
+
+    private static void print(List<CheckOutcome> checks, Predicate<CheckOutcome> decisive, PrintWriter out) {
         Table table = new Table("CHECK", "RESULT", "DETAILS");
         int problems = 0;
+        int warnings = 0;
         for (CheckOutcome check : checks) {
             int found = check.findings().size();
-            problems += found;
+            boolean problem = decisive.test(check);
+            problems += problem ? found : 0;
+            warnings += problem ? 0 : found;
             table.row(
                     check.name(),
-                    found > 0 ? "PROBLEM" : check.skipped() ? "skipped" : "ok",
+                    found > 0 ? problem ? "PROBLEM" : "warning" : check.skipped() ? "skipped" : "ok",
                     found > 0 ? "see below" : check.summary());
         }
         table.print(out);
@@ -68,19 +97,21 @@ final class DoctorCommand extends RemoteCommand {
             }
         }
         out.println();
-        out.println(problems == 0 ? "no problems" : problems == 1 ? "1 problem" : problems + " problems");
+        out.println((problems == 0 ? "no problems" : problems == 1 ? "1 problem" : problems + " problems")
+                + (warnings == 0 ? "" : warnings == 1 ? ", 1 warning" : ", " + warnings + " warnings"));
     }
 
-    private static JsonArray encode(List<CheckOutcome> checks) {
+    private static JsonArray encode(List<CheckOutcome> checks, Predicate<CheckOutcome> decisive) {
         JsonArray all = new JsonArray();
         for (CheckOutcome check : checks) {
             JsonArray findings = new JsonArray();
             check.findings()
                     .forEach(finding -> findings.add(
                             new JsonObject().put("problem", finding.problem()).put("action", finding.action())));
+            String failed = decisive.test(check) ? "problem" : "warning";
             all.add(new JsonObject()
                     .put("check", check.name())
-                    .put("result", check.findings().isEmpty() ? check.skipped() ? "skipped" : "ok" : "problem")
+                    .put("result", check.findings().isEmpty() ? check.skipped() ? "skipped" : "ok" : failed)
                     .put("details", check.summary())
                     .put("problems", findings));
         }

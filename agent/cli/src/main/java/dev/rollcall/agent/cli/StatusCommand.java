@@ -1,6 +1,8 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.cli.doctor.AgentApi;
+import dev.rollcall.agent.cli.doctor.Builds;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.storage.api.StatusRequest;
 import dev.rollcall.storage.api.StatusResponse;
@@ -21,6 +23,7 @@ final class StatusCommand extends RemoteCommand {
     public Integer call() {
         JsonArray rows = new JsonArray();
         boolean healthy = true;
+        AgentApi http = new AgentHttp(endpoints(), tls()).api(null);
         try (BlockingEtcdClient calls = new BlockingEtcdClient(endpoints(), tls())) {
             Map<Endpoint, Future<StatusResponse>> responses = new LinkedHashMap<>();
             for (Endpoint endpoint : endpoints()) {
@@ -38,7 +41,8 @@ final class StatusCommand extends RemoteCommand {
                 try {
                     StatusResponse status = BlockingEtcdClient.await(response.getValue());
                     healthy &= status.getErrorsCount() == 0 && status.getLeader() != 0;
-                    rows.add(describe(row, status));
+                    String build = Builds.of(http, response.getKey());
+                    rows.add(describe(row, status).put("build", build.isEmpty() ? null : build));
                 } catch (CommandException e) {
                     healthy = false;
                     rows.add(row.put("error", e.line()));
@@ -70,10 +74,20 @@ final class StatusCommand extends RemoteCommand {
 
     private void print(JsonArray rows) {
         Table table = new Table(
-                "ENDPOINT", "ID", "VERSION", "DB SIZE", "IN USE", "ROLE", "TERM", "INDEX", "APPLIED", "ERRORS");
+                "ENDPOINT",
+                "ID",
+                "VERSION",
+                "DB SIZE",
+                "IN USE",
+                "ROLE",
+                "TERM",
+                "INDEX",
+                "APPLIED",
+                "ERRORS",
+                "BUILD");
         for (JsonObject row : JsonResponse.list(rows)) {
             if (row.containsKey("error")) {
-                table.row(row.getString("endpoint"), "", "", "", "", "", "", "", "", row.getString("error"));
+                table.row(row.getString("endpoint"), "", "", "", "", "", "", "", "", row.getString("error"), "");
                 continue;
             }
             boolean leader = Boolean.TRUE.equals(row.getBoolean("isLeader"));
@@ -89,7 +103,8 @@ final class StatusCommand extends RemoteCommand {
                     row.getValue("raftTerm"),
                     row.getValue("raftIndex"),
                     row.getValue("raftAppliedIndex"),
-                    errors);
+                    errors,
+                    row.getString("build"));
         }
         table.print(out());
     }

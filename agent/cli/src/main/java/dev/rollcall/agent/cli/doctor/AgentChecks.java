@@ -125,7 +125,8 @@ final class AgentChecks {
                         ? List.of()
                         : List.of(new Finding(
                                 String.join(", ", each),
-                                "finish the upgrade: new functions are not used before all members have them")));
+                                "finish the upgrade: new functions are not used before all members have them; 'rollcall"
+                                        + " doctor --upgrading' tells when the next agent may be stopped")));
     }
 
     static CheckOutcome clocks(ClusterReport report) {

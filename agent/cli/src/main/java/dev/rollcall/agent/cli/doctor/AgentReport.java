@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param failure why it does not respond; null if it does
  * @param unready why it is not ready to serve requests; null if it is
- * @param version of Rollcall, or that of etcd after {@link #ETCD}; empty if it is neither
+ * @param version the {@linkplain Builds build} of Rollcall, or the version of etcd after {@link #ETCD}; empty if it is neither
  * @param metrics empty if the agent does not serve them at this port
  * @param clock null if unknown
  */

@@ -21,6 +21,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Requests from agents what the checks need. The requests run in parallel, because some may time out. */
@@ -28,7 +29,8 @@ final class Collector {
     private static final Comparator<List<ListedMember>> MOST_INFORMATIVE = Comparator.comparing(
                     (List<ListedMember> list) -> list.stream().anyMatch(ListedMember::leader))
             .thenComparing(list -> list.stream().filter(ListedMember::responds).count())
-            .thenComparing(List::size);
+            .thenComparing(List::size)
+            .thenComparing(ListedMember::haveDetails);
 
     private static final Set<String> CLOSED =
             Set.of("Error writing to server", "Unexpected end of file from server", "Connection reset", "Broken pipe");
@@ -62,9 +64,10 @@ final class Collector {
 
     private ClusterReport collect(List<Endpoint> endpoints) {
         Map<Endpoint, List<ListedMember>> lists = forEach(endpoints, this::members);
-        List<ListedMember> members = lists.values().stream().max(MOST_INFORMATIVE).orElse(List.of()).stream()
-                .sorted(Comparator.comparing(ListedMember::label))
-                .toList();
+        List<ListedMember> members =
+                withDetails(lists.values().stream().max(MOST_INFORMATIVE).orElse(List.of())).stream()
+                        .sorted(Comparator.comparing(ListedMember::label))
+                        .toList();
         boolean leader = members.stream().anyMatch(ListedMember::leader);
 
         Map<String, Endpoint> urls = new LinkedHashMap<>();
@@ -83,6 +86,27 @@ final class Collector {
         urls.forEach((url, endpoint) -> ports.put(url, states.get(endpoint)));
         return new ClusterReport(
                 Instant.now(), endpoints, reports.join(), lists, members, ports, services.join(), events.join());
+    }
+
+    /** Replaces a list without sizes and alarms by that of a member that runs a later release, if there is one. */
+    private List<ListedMember> withDetails(List<ListedMember> list) {
+        if (ListedMember.haveDetails(list)) {
+            return list;
+        }
+        List<Endpoint> responding = list.stream()
+                .filter(ListedMember::responds)
+                .flatMap(member -> member.clientUrls().stream())
+                .map(Endpoint::parse)
+                .toList();
+        // Another cluster may respond at a loopback URL.
+        return forEach(responding, this::members).values().stream()
+                .filter(other -> ListedMember.haveDetails(other) && ids(other).equals(ids(list)))
+                .max(MOST_INFORMATIVE)
+                .orElse(list);
+    }
+
+    private static Set<String> ids(List<ListedMember> list) {
+        return list.stream().map(ListedMember::id).collect(Collectors.toSet());
     }
 
     private static void add(String url, Map<String, Endpoint> urls, Set<Endpoint> agents) {
@@ -172,11 +196,12 @@ final class Collector {
             ClockOffset clock = metrics.dateMs() == 0
                     ? null
                     : ClockOffset.of(metrics.dateMs(), requestedMs, System.currentTimeMillis());
+            MetricSamples samples = metrics.ok() ? MetricSamples.parse(metrics.body()) : MetricSamples.NONE;
             return new AgentReport(
                     null,
                     unready(endpoint, leader),
-                    version(endpoint),
-                    metrics.ok() ? MetricSamples.parse(metrics.body()) : MetricSamples.NONE,
+                    Builds.name(api.get(endpoint, "/version"), samples),
+                    samples,
                     clock);
         } catch (IOException e) {
             boolean tls = !endpoint.tls()
@@ -207,17 +232,5 @@ final class Collector {
                 .map(line -> line.replaceFirst("^\\[.]recovery (failed|in progress)", "it is starting")
                         .replaceFirst("^\\[.]\\w+ failed: ", ""))
                 .orElse(null);
-    }
-
-    private String version(Endpoint endpoint) throws IOException {
-        AgentApi.Response response = api.get(endpoint, "/version");
-        try {
-            JsonObject versions = response.ok() ? new JsonObject(response.body()) : new JsonObject();
-            return versions.containsKey("rollcall")
-                    ? versions.getString("rollcall")
-                    : versions.containsKey("etcdserver") ? AgentReport.ETCD + versions.getString("etcdserver") : "";
-        } catch (DecodeException | ClassCastException otherServer) {
-            return "";
-        }
     }
 }

@@ -76,6 +76,11 @@ record ListedMember(
         return array.stream().filter(JsonObject.class::isInstance).map(JsonObject.class::cast);
     }
 
+    /** Whether a list has the sizes and alarms of its members. Those of release 8a8d120 do not. */
+    static boolean haveDetails(List<ListedMember> list) {
+        return list.stream().anyMatch(member -> member.status().store().bytes() > 0);
+    }
+
     boolean voter() {
         return !learner;
     }

@@ -3,11 +3,9 @@ package dev.rollcall.agent.cli.doctor;
 import dev.rollcall.agent.cli.doctor.CheckOutcome.Finding;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -93,27 +91,8 @@ final class MemberChecks {
                         "wait if the number falls; otherwise check its disk, its processor and its network"));
             }
         }
-        Map<Double, Map<String, String>> states = new LinkedHashMap<>();
-        for (ListedMember member : report.members()) {
-            AgentReport agent = report.report(member);
-            if (agent != null) {
-                MetricSamples metrics = agent.metrics();
-                states.computeIfAbsent(
-                                metrics.value("etcd_server_proposals_applied_total"), applied -> new LinkedHashMap<>())
-                        .putIfAbsent(
-                                Math.round(metrics.value("etcd_debugging_mvcc_current_revision")) + " with "
-                                        + Math.round(metrics.value("etcd_debugging_mvcc_keys_total")) + " keys",
-                                member.label());
-            }
-        }
-        states.values().stream().filter(data -> data.size() > 1).forEach(data -> {
-            List<String> each = new ArrayList<>();
-            data.forEach((state, name) -> each.add(name + " has revision " + state));
-            findings.add(new Finding(
-                    "members have different data: " + String.join(", ", each),
-                    "compare them with 'etcdctl endpoint hashkv --cluster', and replace the one that differs"));
-        });
-        return CheckOutcome.of("data", "no member is behind", findings);
+        findings.addAll(DataComparison.differences(report));
+        return CheckOutcome.of("data", "no member is behind" + DataComparison.omissions(report), findings);
     }
 
     static CheckOutcome alarms(ClusterReport report) {
@@ -123,13 +102,23 @@ final class MemberChecks {
                 Matcher alarm = ALARM.matcher(error);
                 if (alarm.find()) {
                     findings.add(alarm(
-                            name(report, Long.toHexString(Long.parseUnsignedLong(alarm.group(1)))), alarm.group(2)));
+                            report,
+                            name(report, Long.toHexString(Long.parseUnsignedLong(alarm.group(1)))),
+                            alarm.group(2)));
                 }
             }
+        }
+        if (findings.isEmpty() && lacksDetails(report)) {
+            return CheckOutcome.skipped("alarms", "release 8a8d120 does not list them: run 'etcdctl alarm list'");
         }
         return report.members().isEmpty()
                 ? CheckOutcome.skipped("alarms", NO_MEMBERS)
                 : CheckOutcome.of("alarms", "none", List.copyOf(findings));
+    }
+
+    private static boolean lacksDetails(ClusterReport report) {
+        return report.members().stream().anyMatch(ListedMember::responds)
+                && !ListedMember.haveDetails(report.members());
     }
 
     private static String name(ClusterReport report, String id) {
@@ -140,15 +129,13 @@ final class MemberChecks {
                 .orElse(id);
     }
 
-    private static Finding alarm(String member, String type) {
+    private static Finding alarm(ClusterReport report, String member, String type) {
         return type.equals("NOSPACE")
                 ? new Finding(
                         member + " has no space left, so all members refuse new data",
                         "free disk space there, and the alarm ends; if the store has reached its quota: 'etcdctl compact',"
                                 + " 'etcdctl defrag' and 'etcdctl alarm disarm'")
-                : new Finding(
-                        member + " has raised the alarm " + type,
-                        "compare the members with 'etcdctl endpoint hashkv --cluster', and replace the one that differs");
+                : new Finding(member + " has raised the alarm " + type, DataComparison.advice(report));
     }
 
     static CheckOutcome space(ClusterReport report) {
@@ -157,7 +144,8 @@ final class MemberChecks {
                 .max(Comparator.comparingLong(member -> member.status().store().bytes()))
                 .orElse(null);
         if (largest == null || largest.status().store().bytes() == 0) {
-            return CheckOutcome.skipped("space", "no member responds");
+            return CheckOutcome.skipped(
+                    "space", lacksDetails(report) ? "release 8a8d120 does not list it" : "no member responds");
         }
         if (largest.status().store().quotaBytes() > 0
                 && largest.status().store().bytes()

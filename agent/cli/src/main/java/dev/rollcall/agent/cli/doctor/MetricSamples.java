@@ -40,6 +40,10 @@ final class MetricSamples {
         }
     }
 
+    boolean has(String name) {
+        return samples.containsKey(name);
+    }
+
     /** Returns the value of a metric without labels; NaN if it does not exist. */
     double value(String name) {
         return samples.getOrDefault(name, Map.of()).getOrDefault("", Double.NaN);

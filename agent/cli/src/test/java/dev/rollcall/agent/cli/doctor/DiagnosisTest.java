@@ -304,6 +304,60 @@ class DiagnosisTest {
         assertEquals(List.of(), problems(), "the member is behind");
     }
 
+    private void runFirstRelease(int member) {
+        versions.put(member, Builds.FIRST_RELEASE);
+        metricsOf(member).remove("etcd_debugging_mvcc_keys_total");
+    }
+
+    private CheckOutcome check(String name) {
+        return diagnose().stream()
+                .filter(check -> check.name().equals(name))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void memberThatDoesNotCountItsKeysHasNoOtherData() {
+        runFirstRelease(1);
+        assertEquals(List.of(), check("data").findings());
+        assertEquals(
+                "no member is behind; number of keys not compared for n1; the hashkv of n1 (release 8a8d120) is not"
+                        + " comparable with that of n2 and n3",
+                check("data").summary());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, etcd_debugging_mvcc_current_revision", "2, etcd_debugging_mvcc_keys_total"})
+    void findsDifferentDataAmongReleasesWithoutAdvisingHashes(int member, String metric) {
+        runFirstRelease(1);
+        metricsOf(member).put(metric, "69");
+        CheckOutcome.Finding finding = check("data").findings().get(0);
+        assertContains("members have different data: n1 has revision", finding.problem());
+        assertContains("the hashkv of n1 (release 8a8d120) is not comparable", finding.action());
+        assertContains("compare the output of 'etcdctl get", finding.action());
+    }
+
+    @Test
+    void advisesHashesOnlyIfAllAreComparable() {
+        member(1).put("errors", new JsonArray().add("memberID:162 alarm:CORRUPT"));
+        String hashes = "compare the members with 'etcdctl endpoint hashkv --cluster'";
+        versions.put(3, "0.2.0 (commit 0123456789ab)");
+        assertContains(hashes, check("alarms").findings().get(0).action());
+        runFirstRelease(1);
+        assertContains("is not comparable", check("alarms").findings().get(0).action());
+        runFirstRelease(2);
+        runFirstRelease(3);
+        assertContains(hashes, check("alarms").findings().get(0).action());
+    }
+
+    @Test
+    void listOfFirstReleaseSaysNothingOfAlarms() {
+        for (int i = 1; i <= 3; i++) {
+            member(i).getMap().keySet().removeAll(List.of("errors", "dbSize", "dbSizeInUse", "dbQuota"));
+        }
+        assertTrue(check("alarms").skipped());
+    }
+
     @Test
     void alarms() {
         for (int i = 1; i <= 3; i++) {

@@ -1,0 +1,52 @@
+package dev.rollcall.agent.cli.doctor;
+
+import dev.rollcall.agent.client.Endpoint;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+
+/** Names the build that an agent runs. Two builds that can be told apart have different names. */
+public final class Builds {
+    /** The first release. Its hash of the keys is a running checksum, that of all later builds a sum of checksums. */
+    static final String FIRST_RELEASE = "0.1.0 (release 8a8d120)";
+
+    private static final String SECOND_RELEASE = "0.1.0 (release 7571685)";
+
+    private Builds() {}
+
+    /** Returns the build of an agent; empty if it does not respond over HTTP or is not an agent of Rollcall. */
+    public static String of(AgentApi api, Endpoint endpoint) {
+        try {
+            String name = name(
+                    api.get(endpoint, "/version"),
+                    MetricSamples.parse(api.get(endpoint, "/metrics").body()));
+            return name.startsWith(AgentReport.ETCD) ? "" : name;
+        } catch (IOException e) {
+            return "";
+        }
+    }
+
+    /** Returns the value of {@link AgentReport#version} for a response of {@code /version}. */
+    static String name(AgentApi.Response response, MetricSamples metrics) {
+        JsonObject versions;
+        try {
+            versions = response.ok() ? new JsonObject(response.body()) : new JsonObject();
+        } catch (DecodeException otherServer) {
+            return "";
+        }
+        if (!(versions.getValue("rollcall") instanceof String version)) {
+            return versions.getValue("etcdserver") instanceof String etcd ? AgentReport.ETCD + etcd : "";
+        }
+        if (versions.getValue("commit") instanceof String commit) {
+            return version + " (commit " + commit + ")";
+        }
+        // Two releases report 0.1.0 and no commit. Their versions of etcd do not tell them apart, because a client
+        // agent
+        // reports that of its member. Both have the first of these metrics in every role, and only 7571685 has the
+        // second.
+        if (version.equals("0.1.0") && metrics.has("rollcall_calls_open")) {
+            return metrics.has("rollcall_log_lines_dropped_total") ? SECOND_RELEASE : FIRST_RELEASE;
+        }
+        return version;
+    }
+}
