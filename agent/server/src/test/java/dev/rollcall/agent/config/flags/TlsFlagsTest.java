@@ -146,7 +146,7 @@ class TlsFlagsTest {
                         .log()
                         .warnings()
                         .stream()
-                        .filter(warning -> warning.contains("certificate"))
+                        .filter(line -> line.contains("certificate"))
                         .toList());
         assertEquals(
                 List.of(), load(CLIENT + " --trusted-ca-file DIR/ca.crt").log().warnings());
