@@ -1,6 +1,7 @@
 package dev.rollcall.registry.check;
 
 import dev.rollcall.registry.model.CheckAction;
+import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Status;
 import java.time.Duration;
 import java.time.Instant;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param output output of the last conclusive probe or report
  * @param problem one line that says why the agent cannot run the check; null if it can
  */
+@SuppressWarnings("InlineMeSuggester")
 public record CheckView(
         String id,
         Description description,
@@ -25,6 +27,25 @@ public record CheckView(
         Instant since,
         String output,
         @Nullable String problem) {
+
+    /**
+     * Creates the view of a check without id and description, with default timing.
+     *
+     * @deprecated use the canonical constructor
+     */
+    @Deprecated(since = "0.2.0")
+    public CheckView(CheckDefinition.Type type, String target, Status status, Instant since, String output) {
+        this(
+                "",
+                new Description("", ""),
+                CheckAction.Type.valueOf(type.name()),
+                target,
+                new Timing(CheckDefinition.DEFAULT_INTERVAL, CheckDefinition.DEFAULT_TIMEOUT),
+                status,
+                since,
+                output,
+                null);
+    }
 
     /** Display name and free text of a check. Both may be empty. */
     public record Description(String name, String notes) {}

@@ -1,6 +1,7 @@
 package dev.rollcall.registry.check;
 
 import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.loop.Loop;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.InvalidServiceException;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * The health checks of one instance, which can change while they run. Their combined status is the worst status of any
  * check. Confined to its loop.
  */
+@SuppressWarnings("InlineMeSuggester")
 public final class HealthChecks {
     private static final List<Status> WORST_FIRST =
             List.of(Status.CRITICAL, Status.STARTING, Status.WARNING, Status.PASSING);
@@ -35,6 +37,13 @@ public final class HealthChecks {
         this.loop = loop;
         this.probes = probes;
         this.onStatus = onStatus;
+    }
+
+    /** @deprecated use {@link #HealthChecks(EventLoopExecutor, Probes, Runnable)} and {@link #define} */
+    @Deprecated(since = "0.2.0")
+    public HealthChecks(Loop loop, Probes probes, List<CheckDefinition> definitions, Runnable onStatus) {
+        this(loop.executor(), probes, onStatus);
+        define("service", definitions);
     }
 
     public void start() {
@@ -150,6 +159,12 @@ public final class HealthChecks {
     /** Whether each check has had a conclusive result, so that {@link #status} is meaningful. */
     public boolean conclusive() {
         return checks.stream().allMatch(HealthCheck::conclusive);
+    }
+
+    /** @deprecated use {@link #conclusive} */
+    @Deprecated(since = "0.2.0")
+    public boolean probed() {
+        return conclusive();
     }
 
     /** Returns the worst status of any check; passing if there is none. */

@@ -1,8 +1,9 @@
 package dev.rollcall.registry.local;
 
 /** Thrown if draining is cancelled before it is written to the store. */
-public final class DrainCancelledException extends RuntimeException {
+@SuppressWarnings("deprecation") // Callers may catch the superclass.
+public final class DrainCancelledException extends DrainUndoneException {
     DrainCancelledException() {
-        super("draining was cancelled", null, false, false);
+        super("draining was cancelled");
     }
 }

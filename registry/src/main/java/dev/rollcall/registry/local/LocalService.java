@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param leaseId 0 for none
  * @param ttlRemainingSeconds remaining TTL as computed by this agent, 0 without a lease
  */
+@SuppressWarnings("InlineMeSuggester")
 public record LocalService(
         Instance instance,
         boolean addressKnown,
@@ -23,4 +24,19 @@ public record LocalService(
         RegistrationState state,
         long leaseId,
         long ttlRemainingSeconds,
-        List<CheckView> checks) {}
+        List<CheckView> checks) {
+    /**
+     * Creates the state of a configured service that has an address and is not in maintenance mode.
+     *
+     * @deprecated use the canonical constructor
+     */
+    @Deprecated(since = "0.2.0")
+    public LocalService(
+            Instance instance,
+            RegistrationState state,
+            long leaseId,
+            long ttlRemainingSeconds,
+            List<CheckView> checks) {
+        this(instance, true, true, null, state, leaseId, ttlRemainingSeconds, checks);
+    }
+}

@@ -16,6 +16,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -31,6 +32,7 @@ import org.slf4j.LoggerFactory;
  * <p>Operations on one instance fail with {@link UnknownServiceException} if this agent has not registered it, and with
  * {@link InvalidServiceException} if the change is not possible. The message says what to do.
  */
+@SuppressWarnings("InlineMeSuggester")
 public final class LocalServices {
     private static final Logger LOG = LoggerFactory.getLogger(LocalServices.class);
     private static final long DRAIN_WRITE_TIMEOUT_MS = 5_000;
@@ -73,6 +75,39 @@ public final class LocalServices {
             this.file = new SavedServicesFile(loop, saved, registrations::saved);
             registrations.restore(file.read());
         }
+    }
+
+    /**
+     * Creates the registrations of configured services.
+     *
+     * @throws InvalidServiceException if a definition has no address
+     * @deprecated use the constructor with {@link LocalServicesOptions}
+     */
+    @Deprecated(since = "0.2.0")
+    public LocalServices(
+            Vertx vertx,
+            KeyValue store,
+            AgentIdentity agent,
+            List<ServiceDefinition> definitions,
+            EndpointTable table,
+            Duration drainDelay) {
+        this(
+                vertx,
+                store,
+                HostLookup.system(vertx),
+                agent,
+                table,
+                LocalServicesOptions.of(requireAddresses(definitions), drainDelay));
+    }
+
+    private static List<ServiceDefinition> requireAddresses(List<ServiceDefinition> definitions) {
+        for (ServiceDefinition definition : definitions) {
+            if (definition.address() == null) {
+                throw new InvalidServiceException(
+                        "service " + definition.name() + " has no address: set one with ServiceDefinition.at");
+            }
+        }
+        return definitions;
     }
 
     public void start() {
@@ -243,6 +278,12 @@ public final class LocalServices {
      */
     public Future<Void> drainAndWait(@Nullable String service) {
         return loop.call(() -> drainAndWait(registrations.of(service), DRAIN_REQUESTED));
+    }
+
+    /** @deprecated use {@link #drainAndWait(String)} */
+    @Deprecated(since = "0.2.0")
+    public Future<Void> drainAndSettle(@Nullable String service) {
+        return drainAndWait(service);
     }
 
     /**

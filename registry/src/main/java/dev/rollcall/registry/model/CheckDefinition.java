@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param deregisterAfter how long the check may be critical or starting before the instance is deregistered; null for
  *     ever
  */
+@SuppressWarnings("InlineMeSuggester")
 public record CheckDefinition(
         String id,
         String name,
@@ -43,6 +44,22 @@ public record CheckDefinition(
     private static final int MAX_COUNT = 100;
     private static final int MAX_TEXT = 512;
 
+    /**
+     * The kind of an HTTP or TCP check.
+     *
+     * @deprecated use {@link CheckAction.Type}
+     */
+    @Deprecated(since = "0.2.0")
+    public enum Type {
+        HTTP,
+        TCP;
+
+        /** The name in JSON responses. */
+        public String text() {
+            return CheckAction.Type.valueOf(name()).text();
+        }
+    }
+
     public CheckDefinition {
         requireText("id", id);
         requireText("name", name);
@@ -61,6 +78,37 @@ public record CheckDefinition(
             throw new InvalidServiceException(
                     "deregister-after of " + deregisterAfter.toSeconds() + "s is out of range: use 1m to 720h");
         }
+    }
+
+    /**
+     * Creates an HTTP or TCP check.
+     *
+     * @param target a URL, or {@code host:port}
+     * @deprecated use {@link #http} or {@link #tcp}
+     */
+    @Deprecated(since = "0.2.0")
+    public CheckDefinition(Type type, String target, Duration interval, Duration timeout, int rise, int fall) {
+        this(
+                "",
+                "",
+                "",
+                (type == Type.HTTP ? http(target) : tcp(target)).action,
+                interval,
+                timeout,
+                rise,
+                fall,
+                Status.STARTING,
+                null);
+    }
+
+    /**
+     * Returns the check of a URL, with default values.
+     *
+     * @deprecated use {@link #of} with {@link CheckAction#parse}
+     */
+    @Deprecated(since = "0.2.0")
+    public static CheckDefinition parse(String url) {
+        return of(CheckAction.parse(url)).build();
     }
 
     /** Returns a builder with default values. */
@@ -90,6 +138,30 @@ public record CheckDefinition(
                 .fall(fall)
                 .initialStatus(initialStatus)
                 .deregisterAfter(deregisterAfter);
+    }
+
+    /** @deprecated use {@link #toBuilder} and {@link Builder#interval} */
+    @Deprecated(since = "0.2.0")
+    public CheckDefinition withInterval(Duration newInterval) {
+        return toBuilder().interval(newInterval).build();
+    }
+
+    /** @deprecated use {@link #toBuilder} and {@link Builder#timeout} */
+    @Deprecated(since = "0.2.0")
+    public CheckDefinition withTimeout(Duration newTimeout) {
+        return toBuilder().timeout(newTimeout).build();
+    }
+
+    /** @deprecated use {@link #toBuilder} and {@link Builder#rise} */
+    @Deprecated(since = "0.2.0")
+    public CheckDefinition withRise(int newRise) {
+        return toBuilder().rise(newRise).build();
+    }
+
+    /** @deprecated use {@link #toBuilder} and {@link Builder#fall} */
+    @Deprecated(since = "0.2.0")
+    public CheckDefinition withFall(int newFall) {
+        return toBuilder().fall(newFall).build();
     }
 
     public CheckAction.Type type() {
@@ -187,6 +259,30 @@ public record CheckDefinition(
         public Builder deregisterAfter(@Nullable Duration newDuration) {
             deregisterAfter = newDuration;
             return this;
+        }
+
+        /** @deprecated use {@link Builder#interval} */
+        @Deprecated(since = "0.2.0")
+        public CheckDefinition withInterval(Duration newInterval) {
+            return interval(newInterval).build();
+        }
+
+        /** @deprecated use {@link Builder#timeout} */
+        @Deprecated(since = "0.2.0")
+        public CheckDefinition withTimeout(Duration newTimeout) {
+            return timeout(newTimeout).build();
+        }
+
+        /** @deprecated use {@link Builder#rise} */
+        @Deprecated(since = "0.2.0")
+        public CheckDefinition withRise(int newRise) {
+            return rise(newRise).build();
+        }
+
+        /** @deprecated use {@link Builder#fall} */
+        @Deprecated(since = "0.2.0")
+        public CheckDefinition withFall(int newFall) {
+            return fall(newFall).build();
         }
 
         public CheckDefinition build() {

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param portCheck whether a service without checks gets a TCP check on its port; if not, it is always passing
  * @param consul see {@link InstanceDetails#consul}
  */
+@SuppressWarnings("InlineMeSuggester")
 public record ServiceDefinition(
         String name,
         @Nullable String id,
@@ -89,6 +90,26 @@ public record ServiceDefinition(
                     "tagged addresses, weights and other attributes of the Consul API are too long: use at most "
                             + MAX_CONSUL_CHARACTERS + " characters");
         }
+    }
+
+    /**
+     * Creates a definition that gets a TCP check on its port if it has no checks.
+     *
+     * @deprecated use {@link #named}
+     */
+    @Deprecated(since = "0.2.0")
+    public ServiceDefinition(
+            String name,
+            @Nullable String id,
+            @Nullable String address,
+            int port,
+            String zone,
+            int weight,
+            List<String> tags,
+            Map<String, String> meta,
+            int ttlSeconds,
+            List<CheckDefinition> checks) {
+        this(name, id, address, port, zone, weight, tags, meta, ttlSeconds, checks, true, "");
     }
 
     /** Returns a builder with default values. */
@@ -267,6 +288,11 @@ public record ServiceDefinition(
         public Builder check(CheckDefinition check) {
             checks.add(check);
             return this;
+        }
+
+        /** Builds a check and adds it. */
+        public Builder check(CheckDefinition.Builder check) {
+            return check(check.build());
         }
 
         /** Disables the TCP check that a service without checks gets, so that it is always passing. */

@@ -8,6 +8,10 @@ import java.util.List;
  * Methods may be called from any thread. Futures complete on the caller's Vert.x context if there is one.
  *
  * <p>If a future fails, the outcome is unknown, unless it is a {@link KeyValueException} whose code says otherwise.
+ *
+ * <p>{@link #listStale}, {@link #range} and {@link #leaseExists} are optional, and fail with code 12 (UNIMPLEMENTED) by
+ * default. Without the first, the endpoint table stays empty until the store has a quorum. Only the history of
+ * instances needs the other two.
  */
 public interface KeyValue {
 
@@ -106,13 +110,17 @@ public interface KeyValue {
      * Lists a prefix from one member's applied state; works without a quorum. Fails if the member cannot tell how old
      * its data is, because it may never have received any.
      */
-    Future<StaleListing> listStale(String prefix);
+    default Future<StaleListing> listStale(String prefix) {
+        return unimplemented("listStale");
+    }
 
     /**
      * Reads a range of keys. Fails with a {@link KeyValueException} for which {@link KeyValueException#isCompacted} is
      * true if its revision is no longer available.
      */
-    Future<Page> range(Range range);
+    default Future<Page> range(Range range) {
+        return unimplemented("range");
+    }
 
     /**
      * Runs a transaction: the {@code success} operations if all compares are true, otherwise the {@code failure}
@@ -130,11 +138,18 @@ public interface KeyValue {
     Future<Long> renew(long leaseId);
 
     /** Whether a lease exists. Does not renew it. */
-    Future<Boolean> leaseExists(long leaseId);
+    default Future<Boolean> leaseExists(long leaseId) {
+        return unimplemented("leaseExists");
+    }
 
     /** Revokes a lease and deletes its keys. Succeeds if the lease is unknown. */
     Future<Void> revoke(long leaseId);
 
     /** Watches a prefix, starting with the changes of {@code fromRevision}. */
     Watch watch(String prefix, long fromRevision, WatchHandler handler);
+
+    private <T> Future<T> unimplemented(String method) {
+        return Future.failedFuture(new KeyValueException(
+                KeyValueException.UNIMPLEMENTED, getClass().getName() + " does not implement KeyValue." + method));
+    }
 }

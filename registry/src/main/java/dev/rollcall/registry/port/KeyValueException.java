@@ -2,6 +2,8 @@ package dev.rollcall.registry.port;
 
 /** Thrown if the store rejects or cannot serve a call of {@link KeyValue}. */
 public final class KeyValueException extends RuntimeException {
+    static final int UNIMPLEMENTED = 12;
+
     private static final int OUT_OF_RANGE = 11;
 
     private final int code;

@@ -155,6 +155,7 @@ final class AgentConnection {
     }
 
     private HostPort agent() {
-        return options.agents().get(Math.floorMod(agentIndex, options.agents().size()));
+        return options.agentAddresses()
+                .get(Math.floorMod(agentIndex, options.agentAddresses().size()));
     }
 }

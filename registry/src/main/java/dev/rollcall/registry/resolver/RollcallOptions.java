@@ -4,6 +4,7 @@ import dev.rollcall.net.Authority;
 import dev.rollcall.registry.balance.EjectionPolicy;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InvalidServiceException;
+import io.vertx.core.net.HostAndPort;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -33,6 +34,25 @@ public final class RollcallOptions {
     private RequestObserver observer = RequestObserver.NONE;
 
     private RollcallOptions() {}
+
+    /**
+     * Creates options for agents without TLS.
+     *
+     * @deprecated use {@link #of} and the {@code with} methods
+     */
+    @Deprecated(since = "0.2.0")
+    public RollcallOptions(
+            List<HostAndPort> agents,
+            Duration firstListTimeout,
+            Duration silenceTimeout,
+            Duration maxBackoff,
+            int maxServices) {
+        this.agents = of(agents.stream().map(RollcallOptions::authority).toArray(String[]::new)).agents;
+        this.firstListTimeout = requirePositive("firstListTimeout", firstListTimeout);
+        this.silenceTimeout = requirePositive("silenceTimeout", silenceTimeout);
+        this.maxBackoff = requirePositive("maxBackoff", maxBackoff);
+        this.maxServices = requireServices(maxServices);
+    }
 
     /**
      * Returns options with default limits, without a zone and a cache.
@@ -113,10 +133,7 @@ public final class RollcallOptions {
 
     /** Sets the maximum number of services that can be followed at the same time; 1,000 by default. */
     public RollcallOptions withMaxServices(int services) {
-        if (services < 1) {
-            throw new IllegalArgumentException("maxServices must be at least 1: " + services);
-        }
-        return with(copy -> copy.maxServices = services);
+        return with(copy -> copy.maxServices = requireServices(services));
     }
 
     /** Sets the zone of this process, whose endpoints are preferred; empty for no preference. */
@@ -147,7 +164,14 @@ public final class RollcallOptions {
         return with(copy -> copy.observer = other);
     }
 
-    List<HostPort> agents() {
+    /** Returns the agents in order of preference, IPv6 addresses in brackets. */
+    public List<HostAndPort> agents() {
+        return agents.stream()
+                .map(agent -> HostAndPort.create(bracketed(agent.host()), agent.port()))
+                .toList();
+    }
+
+    List<HostPort> agentAddresses() {
         return agents;
     }
 
@@ -170,19 +194,23 @@ public final class RollcallOptions {
         return keyFile;
     }
 
-    Duration firstListTimeout() {
+    /** See {@link #withFirstListTimeout}. */
+    public Duration firstListTimeout() {
         return firstListTimeout;
     }
 
-    Duration silenceTimeout() {
+    /** See {@link #withSilenceTimeout}. */
+    public Duration silenceTimeout() {
         return silenceTimeout;
     }
 
-    Duration maxBackoff() {
+    /** See {@link #withMaxBackoff}. */
+    public Duration maxBackoff() {
         return maxBackoff;
     }
 
-    int maxServices() {
+    /** See {@link #withMaxServices}. */
+    public int maxServices() {
         return maxServices;
     }
 
@@ -205,6 +233,56 @@ public final class RollcallOptions {
 
     RequestObserver observer() {
         return observer;
+    }
+
+    /** Options are equal if all settings are. */
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof RollcallOptions options && settings().equals(options.settings());
+    }
+
+    @Override
+    public int hashCode() {
+        return settings().hashCode();
+    }
+
+    @Override
+    public String toString() {
+        return "RollcallOptions[agents=" + agents + ", firstListTimeout=" + firstListTimeout + ", silenceTimeout="
+                + silenceTimeout + ", maxBackoff=" + maxBackoff + ", maxServices=" + maxServices + "]";
+    }
+
+    private List<@Nullable Object> settings() {
+        return Arrays.asList(
+                agents,
+                tls,
+                caFile,
+                certificateFile,
+                keyFile,
+                firstListTimeout,
+                silenceTimeout,
+                maxBackoff,
+                maxServices,
+                zone,
+                ejection,
+                cacheDirectory,
+                cacheMaxAge,
+                observer);
+    }
+
+    private static String authority(HostAndPort agent) {
+        return bracketed(agent.host()) + (agent.port() < 0 ? "" : ":" + agent.port());
+    }
+
+    private static String bracketed(String host) {
+        return host.contains(":") && !host.startsWith("[") ? "[" + host + "]" : host;
+    }
+
+    private static int requireServices(int services) {
+        if (services < 1) {
+            throw new IllegalArgumentException("maxServices must be at least 1: " + services);
+        }
+        return services;
     }
 
     private static HostPort parseAgent(String text, boolean tls) {

@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Callers that need one service use {@link #service} or {@link #subscribe}, so that an implementation that holds
  * only requested services could provide the same API.
  */
+@SuppressWarnings("InlineMeSuggester")
 public final class EndpointTable {
     /** Maximum time for which a lost instance is listed as a suspect. */
     public static final long MAX_SUSPECT_MS = MassLossProtection.SUSPECT_MS;
@@ -201,6 +202,12 @@ public final class EndpointTable {
             waiters.add(waiter);
             return loop.withTimeout(timeoutMs, waiter.reached().future()).onFailure(timeout -> waiters.remove(waiter));
         });
+    }
+
+    /** @deprecated use {@link #awaitRevision} */
+    @Deprecated(since = "0.2.0")
+    public Future<Void> reached(long revision, long timeoutMs) {
+        return awaitRevision(revision, timeoutMs);
     }
 
     /**

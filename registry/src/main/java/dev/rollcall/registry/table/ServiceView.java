@@ -13,7 +13,18 @@ import java.util.List;
  * @param endpoints instances that may receive traffic, sorted by id
  * @param suspects number of endpoints with status {@link Status#SUSPECT}
  */
+@SuppressWarnings("InlineMeSuggester")
 public record ServiceView(String name, long index, List<Instance> instances, List<Instance> endpoints, int suspects) {
+    /**
+     * Creates a view without suspects.
+     *
+     * @deprecated use {@link #of}
+     */
+    @Deprecated(since = "0.2.0")
+    public ServiceView(String name, long index, List<Instance> instances, List<Instance> endpoints) {
+        this(name, index, instances, endpoints, 0);
+    }
+
     /** Creates a view; the endpoints are selected from the instances. */
     public static ServiceView of(String name, long index, List<Instance> instances) {
         int suspects = 0;

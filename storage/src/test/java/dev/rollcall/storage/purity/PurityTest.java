@@ -31,7 +31,13 @@ class PurityTest {
 
     @Test
     void packagesHaveNoCycles() {
-        slices().matching(ROOT + ".(*)..").should().beFreeOfCycles().check(MAIN);
+        // The deprecated EtcdError delegates to its replacement, whose exception extends the deprecated one.
+        slices().matching(ROOT + ".(*)..")
+                .should()
+                .beFreeOfCycles()
+                .ignoreDependency(ROOT + ".error.EtcdError", ROOT + ".api.EtcdError")
+                .ignoreDependency(ROOT + ".error.EtcdError", ROOT + ".api.EtcdException")
+                .check(MAIN);
     }
 
     @Test

@@ -7,6 +7,8 @@ import com.google.protobuf.Parser;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.call.StreamCall;
+import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.LeaseGrantRequest;
@@ -35,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * A typed etcd v3 client. Methods may be called from any thread. Futures complete on the caller's Vert.x context if there is
  * one; they fail with {@link dev.rollcall.storage.api.EtcdException}, which has the gRPC code and etcd's error text.
  */
-public final class EtcdClient {
+public final class EtcdClient implements Backend {
     private static final long RENEWAL_TIMEOUT_MS = 5_000;
     private static final CallContext REQUIRE_LEADER = new CallContext(true, null, 0, "internal");
 
@@ -57,6 +59,20 @@ public final class EtcdClient {
     /** Creates a client of a backend, which {@link #close} leaves open. */
     public EtcdClient(Vertx vertx, Backend backend) {
         this(vertx, backend, Future::succeededFuture, RENEWAL_TIMEOUT_MS);
+    }
+
+    /**
+     * Creates a client of one endpoint.
+     *
+     * @deprecated use {@link #connect}, or {@link EndpointClient} for untyped calls
+     */
+    @Deprecated(since = "0.2.0")
+    public EtcdClient(Vertx vertx, Endpoint endpoint, ClientOptions options) {
+        this(new EndpointClient(vertx, endpoint, options), vertx);
+    }
+
+    private EtcdClient(EndpointClient owned, Vertx vertx) {
+        this(vertx, owned, owned::close, RENEWAL_TIMEOUT_MS);
     }
 
     /**
@@ -201,6 +217,49 @@ public final class EtcdClient {
             streams.clear();
             return connections.get();
         });
+    }
+
+    /** Passes a call to the backend. Must be called on an event loop. */
+    @Override
+    public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext call) {
+        return backend.unary(method, request, call);
+    }
+
+    /** Opens a stream of the backend. Must be called on an event loop. */
+    @Override
+    public StreamCall open(EtcdMethod method, CallContext call, StreamSink sink) {
+        return backend.open(method, call, sink);
+    }
+
+    /** @deprecated use {@link EndpointClient#endpoint} */
+    @Deprecated(since = "0.2.0")
+    public Endpoint endpoint() {
+        return singleEndpoint().endpoint();
+    }
+
+    /** @deprecated use {@link EndpointClient#localAddress} */
+    @Deprecated(since = "0.2.0")
+    public @Nullable String localAddress() {
+        return singleEndpoint().localAddress();
+    }
+
+    /** @deprecated use {@link EndpointClient#probe} */
+    @Deprecated(since = "0.2.0")
+    public Future<Void> probe() {
+        return singleEndpoint().probe();
+    }
+
+    /** @deprecated use {@link EndpointClient#disconnect} */
+    @Deprecated(since = "0.2.0")
+    public void disconnect() {
+        singleEndpoint().disconnect();
+    }
+
+    private EndpointClient singleEndpoint() {
+        if (backend instanceof EndpointClient single) {
+            return single;
+        }
+        throw new IllegalStateException("this client has no single endpoint: create it with an Endpoint");
     }
 
     private Future<RangeResponse> range(RangeRequest request) {

@@ -4,25 +4,25 @@ package dev.rollcall.storage.api;
  * Fails a call with a gRPC status, because of an invalid request or the state of the cluster. It is a regular response
  * and not a fault, so it has no stack trace.
  */
-public final class EtcdException extends RuntimeException {
-    private final int code;
-
+@SuppressWarnings("deprecation") // Callers may catch the superclass.
+public final class EtcdException extends dev.rollcall.storage.error.EtcdException {
     /**
      * @param code gRPC status code, 1 to 16
      * @param message exact error text of the API
      */
     public EtcdException(int code, String message) {
-        super(message, null, false, false);
-        this.code = code;
+        super(code, message);
     }
 
     /** gRPC status code. */
+    @Override
     public int code() {
-        return code;
+        return super.code();
     }
 
     /** Error text of the API; never null. */
+    @Override
     public String text() {
-        return String.valueOf(getMessage());
+        return super.text();
     }
 }
