@@ -47,6 +47,20 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- Only makes this module the last one. -->
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-grpc-example</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>com.github.siom79.japicmp</groupId>
       <artifactId>japicmp</artifactId>
       <version>${japicmp.version}</version>
@@ -96,6 +110,30 @@
             <rollcall.jar>${project.basedir}/../target/rollcall.jar</rollcall.jar>
           </systemPropertyVariables>
         </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>skipped-tests</id>
+            <goals>
+              <goal>java</goal>
+            </goals>
+            <phase>verify</phase>
+            <configuration>
+              <skip>${skipTests}</skip>
+              <mainClass>dev.rollcall.build.SkippedTests</mainClass>
+              <classpathScope>test</classpathScope>
+              <arguments>
+                <argument>${project.basedir}/../..</argument>
+                <argument>${test.seed}</argument>
+                <argument>${test.long}</argument>
+                <argument>${project.build.directory}/skipped-tests.txt</argument>
+              </arguments>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

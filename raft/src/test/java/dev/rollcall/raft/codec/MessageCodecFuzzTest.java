@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Feeds corrupted and random bytes to the codec. Each input must either fail with a {@link CodecException}, or decode
  * to a message that encodes to the same bytes. Memory use must be proportional to the input size.
  *
- * <p>The test name contains the seed of the run; {@code -Dtest.jvmArgs=-Dfuzz.seed=7} repeats one.
+ * <p>The test name contains the seed of the run; {@code -Dtest.seed=7} repeats one.
  */
 class MessageCodecFuzzTest {
     private static final long PINNED_SEED = 42;
@@ -31,8 +31,7 @@ class MessageCodecFuzzTest {
     private static final long MEMORY_BASE = 16 << 10;
 
     static List<Long> seeds() {
-        Long given = Long.getLong("fuzz.seed");
-        return given == null ? List.of(PINNED_SEED, new SplittableRandom().nextLong()) : List.of(given);
+        return List.of(PINNED_SEED, Long.getLong("test.seed", 1));
     }
 
     private static boolean isMessage(byte[] bytes) {

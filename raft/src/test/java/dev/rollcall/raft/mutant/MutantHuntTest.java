@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -18,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the simulator against mutants until each is detected, and prints a table of the results. A build takes a random sample
- * of {@code -Dtest.mutants} mutants, chosen by {@code -Dtest.seed}. {@code -Dmutant=<pattern>} selects mutants by name, and
+ * Runs the simulator against mutants until each is detected, and prints a table of the results. A build takes
+ * {@code -Dtest.mutants} mutants, and the next {@code -Dtest.seed} takes the following ones. {@code -Dmutant=<pattern>} selects mutants by name, and
  * {@code -Dmutant.from=<seed>} changes the first seed.
  */
 class MutantHuntTest {
@@ -40,7 +39,7 @@ class MutantHuntTest {
         }
     }
 
-    /** A seed takes half a second. A random sample omits mutants that need more seeds. */
+    /** A seed takes half a second. A sample omits mutants that need more seeds. */
     private static final int MAX_SAMPLE_SEEDS = 100;
 
     @TempDir
@@ -80,13 +79,12 @@ class MutantHuntTest {
             all.removeIf(mutant -> !mutant.name().matches(".*(" + pattern + ").*"));
             return all;
         }
-        String given = System.getProperty("test.seed", "");
-        long seed = given.isEmpty() ? System.nanoTime() % 1_000_000 : Long.parseLong(given);
+        long seed = Long.getLong("test.seed", 1);
         int count = Integer.getInteger("test.mutants", all.size());
         if (count < all.size()) {
             all.removeIf(mutant -> mutant.seeds() > MAX_SAMPLE_SEEDS);
         }
-        Collections.shuffle(all, new Random(seed));
+        Collections.rotate(all, -Math.floorMod(seed, all.size()) * count);
         List<Mutant> sample = all.subList(0, Math.min(all.size(), count));
         System.out.println(sample.size() + " of " + all.size() + " mutants (repeat with -Dtest.seed=" + seed
                 + ", all with -Pfull)");

@@ -5,16 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.lang.management.ManagementFactory;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /**
  * Simulates clusters with faults. Each seed runs twice, and both runs must produce the same events. {@code -Dsim.seed=}
- * selects a seed, {@code -Dsim.runs=} sets the number of new ones.
+ * selects a seed, {@code -Dsim.runs=} sets the number of new ones, which derive from {@code -Dtest.seed}.
  */
 class SimulatorTest {
     /** Together these seeds produce almost every kind of event. */
@@ -45,7 +45,7 @@ class SimulatorTest {
     @Test
     void newSeeds() {
         Long only = Long.getLong("sim.seed");
-        long first = only != null ? only : new SecureRandom().nextLong() >>> 16;
+        long first = only != null ? only : new SplittableRandom(Long.getLong("test.seed", 1)).nextLong() >>> 16;
         int runs = only != null ? 1 : Integer.getInteger("sim.runs", 40);
         System.out.println("simulating " + runs + " seeds from " + first + "; repeat one with -Dsim.seed=<seed>");
         for (int i = 0; i < runs; i++) {

@@ -1,10 +1,10 @@
 package dev.rollcall.raft.sim;
 
 import java.lang.management.ManagementFactory;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.SplittableRandom;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -28,7 +28,8 @@ class Soak {
     @Test
     void newSeedsForMinutes() throws Exception {
         long minutes = Long.getLong("sim.minutes", 1);
-        long first = new SecureRandom().nextLong() >>> 16;
+        // Complemented, so that the seeds differ from those of SimulatorTest.
+        long first = new SplittableRandom(~Long.getLong("test.seed", 1)).nextLong() >>> 16;
         int cores = Runtime.getRuntime().availableProcessors();
         System.out.println("soaking for " + minutes + " minutes on " + cores + " cores, seeds from " + first
                 + "; whole logs are checked every " + Audit.EVERY + " events");

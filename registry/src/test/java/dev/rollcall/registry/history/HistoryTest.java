@@ -191,7 +191,7 @@ class HistoryTest {
     void continuesAtOnceAfterFullQueue() {
         EventLoopExecutor loop = new EventLoopExecutor(vertx);
         Recorder recorder =
-                new Recorder(loop, store, new Limits(0, 60_000), new Backoff(3_600_000, 3_600_000, new Random()));
+                new Recorder(loop, store, new Limits(0, 60_000), new Backoff(3_600_000, 3_600_000, new Random(1)));
         loop.run(() -> recorder.start(new Compare("recorder", 0)));
         Records.put(store, "orders", "o1");
         awaitEvents("orders", "registered");

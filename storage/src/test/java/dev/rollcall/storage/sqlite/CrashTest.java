@@ -26,7 +26,7 @@ class CrashTest {
 
     @Test
     void killedWriterLosesNoAcknowledgedEntry() throws Exception {
-        long seed = Long.getLong("crash.seed", System.nanoTime());
+        long seed = Long.getLong("test.seed", 1);
         SplittableRandom random = new SplittableRandom(seed);
         try {
             long acknowledged = 0;
@@ -35,7 +35,7 @@ class CrashTest {
                 check(acknowledged);
             }
         } catch (Exception | AssertionError e) {
-            throw new AssertionError("repeat with -Dcrash.seed=" + seed, e);
+            throw new AssertionError("repeat with -Dtest.seed=" + seed, e);
         }
     }
 

@@ -90,7 +90,7 @@ class DefragmentTest {
     /** An open deleted file occupies disk space. */
     @Test
     void closesOldFile() throws Exception {
-        Assumptions.assumeTrue(Files.isDirectory(DESCRIPTORS));
+        Assumptions.assumeTrue(Files.isDirectory(DESCRIPTORS), "there is no " + DESCRIPTORS + ": use Linux");
         CheckpointCoordinator turn = member.file.checkpoints().turn();
         turn.request();
         await().until(() -> openFiles().contains(member.file.path().toString())

@@ -40,7 +40,7 @@ record Release(String commit) {
                 (cache.isEmpty() ? Path.of(home(), ".cache") : Path.of(cache)).resolve("rollcall/releases/" + commit);
         boolean built = Files.exists(tree.resolve("agent/target/rollcall.jar"));
         String message = "release " + name() + " is not built: run .ci/build-releases";
-        if (!built && Boolean.getBoolean("releases.required")) {
+        if (!built && TestBuild.CI) {
             throw new AssertionError(message);
         }
         assumeTrue(built, message);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,6 +18,19 @@ import java.util.concurrent.TimeUnit;
 /** Runs an external program in its own process. */
 public final class Program implements AutoCloseable {
     private static final long TIMEOUT_SECONDS = 60;
+
+    /** The Debian packages of programs, where the names differ. */
+    private static final Map<String, String> PACKAGES = Map.ofEntries(
+            Map.entry("cc", "gcc libc6-dev"),
+            Map.entry("chromedriver", "chromium-driver"),
+            Map.entry("dig", "bind9-dnsutils"),
+            Map.entry("etcd", "etcd-server"),
+            Map.entry("etcdctl", "etcd-client"),
+            Map.entry("ip", "iproute2"),
+            Map.entry("prlimit", "util-linux"),
+            Map.entry("promtool", "prometheus"),
+            Map.entry("psql", "postgresql"),
+            Map.entry("unshare", "util-linux"));
 
     private final Process process;
     private final BufferedReader output;
@@ -31,7 +45,21 @@ public final class Program implements AutoCloseable {
         String path = System.getenv().getOrDefault("PATH", "");
         boolean present = List.of(path.split(File.pathSeparator)).stream()
                 .anyMatch(directory -> Path.of(directory).resolve(name).toFile().canExecute());
-        assumeTrue(present, name + " is not installed");
+        assumeTrue(present, name + " is not installed: apt-get install " + PACKAGES.getOrDefault(name, name));
+    }
+
+    /** Skips the test if this user cannot create namespaces, in which tests mount file systems and create networks. */
+    public static void assumeNamespaces() {
+        assume("unshare");
+        List<String> probe = List.of(
+                "unshare", "--user", "--map-root-user", "--mount", "--net", "--pid", "--fork", "--mount-proc", "true");
+        try (Program program = start(probe)) {
+            assumeTrue(
+                    program.process.onExit().join().exitValue() == 0,
+                    "user namespaces are not allowed: allow them (sysctl user.max_user_namespaces, AppArmor), or run as root");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Starts the program with standard error merged into standard output. */

@@ -110,7 +110,7 @@ class StartupHandlerTest {
     }
 
     private Upstream upstream(Endpoint... endpoints) {
-        Upstream upstream = new Upstream(server.vertx(), List.of(endpoints), ClientOptions.DEFAULT, new Random());
+        Upstream upstream = new Upstream(server.vertx(), List.of(endpoints), ClientOptions.DEFAULT, new Random(1));
         server.closeLater(upstream::close);
         return upstream;
     }

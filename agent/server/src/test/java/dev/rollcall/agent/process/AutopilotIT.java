@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests with real processes that a cluster keeps three voters by itself, while clients write. */
-@LongTest(seconds = 110)
+@LongTest(seconds = 70, always = true)
 class AutopilotIT {
     @TempDir
     @SuppressWarnings("NullAway.Init")

@@ -42,7 +42,8 @@ final class BackgroundClient implements AutoCloseable {
     private EtcdMethod currentMethod = EtcdMethod.PUT;
 
     BackgroundClient(int port) {
-        upstream = new Upstream(vertx, List.of(new Endpoint("127.0.0.1", port)), LONG_TIMEOUTS, new Random());
+        upstream = new Upstream(
+                vertx, List.of(new Endpoint("127.0.0.1", port)), LONG_TIMEOUTS, new Random(TestBuild.SEED));
         thread.start();
     }
 

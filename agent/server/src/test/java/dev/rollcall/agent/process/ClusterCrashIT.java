@@ -30,10 +30,10 @@ import org.junit.jupiter.api.io.TempDir;
  * Kills voters with SIGKILL at random times: leaders, followers, and all at once. Meanwhile one writer uses each member and
  * one uses a client agent. At the end every acknowledged write must exist on every member.
  */
-@LongTest(seconds = 60)
+@LongTest(seconds = 30, always = true)
 class ClusterCrashIT {
-    private static final int ROUNDS = Integer.getInteger("crash.rounds", 6);
-    private static final long SEED = Long.getLong("crash.seed", System.nanoTime());
+    private static final int ROUNDS = Integer.getInteger("crash.rounds", TestBuild.rounds(4, 12));
+    private static final long SEED = TestBuild.SEED;
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
@@ -59,7 +59,6 @@ class ClusterCrashIT {
 
     @Test
     void acknowledgedWritesSurviveKills() throws Exception {
-        System.out.println("crash.seed=" + SEED);
         Random random = new Random(SEED);
         List<Thread> writers = new ArrayList<>();
         for (int i = 0; i < cluster.size(); i++) {
@@ -128,7 +127,7 @@ class ClusterCrashIT {
             }
         }
         acknowledged.forEach((key, value) -> assertEquals(
-                value, found.get(key), () -> key + " is lost at " + cluster.agent(at) + ", crash.seed=" + SEED));
+                value, found.get(key), () -> key + " is lost at " + cluster.agent(at) + ", test.seed=" + SEED));
         assertTrue(acknowledged.size() > 100, "too few writes for a meaningful test: " + acknowledged.size());
     }
 
@@ -151,7 +150,7 @@ class ClusterCrashIT {
             }
         }
         assertEquals(1, revisions.stream().distinct().count(), () -> "revisions " + revisions);
-        assertEquals(1, hashes.stream().distinct().count(), () -> "hashes " + hashes + ", crash.seed=" + SEED);
+        assertEquals(1, hashes.stream().distinct().count(), () -> "hashes " + hashes + ", test.seed=" + SEED);
     }
 
     private static ByteSequence bytes(String text) {

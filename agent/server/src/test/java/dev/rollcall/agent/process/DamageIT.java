@@ -149,7 +149,7 @@ class DamageIT {
     /** A flipped bit in any file must be detected at startup or have no effect. */
     @Test
     void detectsFlippedBits() throws Exception {
-        long seed = Long.getLong("damage.seed", System.nanoTime());
+        long seed = TestBuild.SEED;
         SplittableRandom random = new SplittableRandom(seed);
         Map<String, byte[]> files = new TreeMap<>();
         long revision;
@@ -193,7 +193,7 @@ class DamageIT {
                 assertTrue(String.valueOf(e.getMessage()).contains(".db"), e.getMessage());
                 detected++;
             } catch (RuntimeException | AssertionError e) {
-                throw new AssertionError("byte " + at + " of " + name + "; reproduce with -Ddamage.seed=" + seed, e);
+                throw new AssertionError("byte " + at + " of " + name + "; reproduce with -Dtest.seed=" + seed, e);
             }
         }
         assertTrue(detected > ROUNDS / 8, "only " + detected + " detected");

@@ -39,12 +39,12 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Sends the same random requests to etcd and to an agent. All response fields must be equal except cluster and member IDs,
  * terms and remaining TTLs. Watchers must receive the same events in the same order; their distribution over messages
- * depends on timing and is ignored. {@code -Ddiff.seed=} reproduces a run. Skipped if etcd is not installed.
+ * depends on timing and is ignored. {@code -Dtest.seed=} reproduces a run. Skipped if etcd is not installed.
  */
-@LongTest(seconds = 18)
+@LongTest(seconds = 18, always = true)
 class EtcdDifferentialIT {
-    private static final int STEPS = Integer.getInteger("diff.steps", 1_500);
-    private static final long SEED = Long.getLong("diff.seed", 8_916_501_250_131L);
+    private static final int STEPS = Integer.getInteger("diff.steps", TestBuild.rounds(1_500, 6_000));
+    private static final long SEED = TestBuild.SEED;
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
@@ -79,7 +79,6 @@ class EtcdDifferentialIT {
 
     @BeforeEach
     void start() throws Exception {
-        System.out.println("diff.seed=" + SEED);
         etcd = RealEtcd.assume(directory);
         started.add(etcd);
         AgentProcess actual = AgentProcess.singleVoter("ours", directory);
@@ -131,7 +130,7 @@ class EtcdDifferentialIT {
         assertEquals(
                 expected.toString(),
                 actual.toString(),
-                () -> "step " + step + ", diff.seed=" + SEED + ", " + call.method() + " at revision " + revision
+                () -> "step " + step + ", test.seed=" + SEED + ", " + call.method() + " at revision " + revision
                         + ", compacted " + compacted + ":\n" + call.request());
         if (expected instanceof Message response) {
             revision = header(response).getRevision();
@@ -190,14 +189,14 @@ class EtcdDifferentialIT {
             long before = created(stream).size();
             stream.sendRequest(WatchRequest.newBuilder().setCreateRequest(watch).build());
             Await.until(
-                    "the watch is created, diff.seed=" + SEED + " " + watch,
+                    "the watch is created, test.seed=" + SEED + " " + watch,
                     () -> created(stream).size() > before);
             responses.add(created(stream).get((int) before));
         }
         assertEquals(
                 comparable(responses.get(0)).toString(),
                 comparable(responses.get(1)).toString(),
-                () -> "diff.seed=" + SEED + ", created " + watch);
+                () -> "test.seed=" + SEED + ", created " + watch);
         if (responses.get(0).getCanceled()) {
             return; // refused, so there is nothing to cancel
         }
@@ -205,7 +204,7 @@ class EtcdDifferentialIT {
         if (watch.getStartRevision() != 0 && watch.getStartRevision() < compacted) {
             for (DifferentialClient.WatchStream stream : on) {
                 Await.until(
-                        "a watch below the compacted revision is cancelled, diff.seed=" + SEED,
+                        "a watch below the compacted revision is cancelled, test.seed=" + SEED,
                         () -> canceled(stream).contains(responses.get(0).getWatchId()));
             }
             compactedAway.add(responses.get(0).getWatchId());
@@ -227,7 +226,7 @@ class EtcdDifferentialIT {
                     .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(id))
                     .build());
             Await.until(
-                    "the watch is cancelled, diff.seed=" + SEED,
+                    "the watch is cancelled, test.seed=" + SEED,
                     () -> canceled(stream).size() > before);
         }
     }
@@ -258,7 +257,7 @@ class EtcdDifferentialIT {
         if (!watchers.isEmpty()) {
             DifferentialClient.WatchStream actual = streams.get(1);
             long before = progress(actual);
-            Await.until("the agent's watchers have received all events, diff.seed=" + SEED, () -> {
+            Await.until("the agent's watchers have received all events, test.seed=" + SEED, () -> {
                 actual.sendRequest(WatchRequest.newBuilder()
                         .setProgressRequest(WatchProgressRequest.getDefaultInstance())
                         .build());
@@ -300,7 +299,7 @@ class EtcdDifferentialIT {
     private void assertEqualEvents(List<DifferentialClient.WatchStream> on, Map<Long, Long> last) throws Exception {
         for (DifferentialClient.WatchStream stream : on) {
             last.forEach((id, seen) -> Await.until(
-                    "watcher " + id + " has received revision " + seen + ", diff.seed=" + SEED,
+                    "watcher " + id + " has received revision " + seen + ", test.seed=" + SEED,
                     () -> stream.responses().stream()
                             .filter(response -> response.getWatchId() == id)
                             .flatMap(response -> response.getEventsList().stream())
@@ -308,11 +307,11 @@ class EtcdDifferentialIT {
         }
         Map<Long, List<String>> expected = eventsByWatcher(on.get(0));
         Map<Long, List<String>> actual = eventsByWatcher(on.get(1));
-        assertEquals(expected.keySet(), actual.keySet(), "diff.seed=" + SEED);
+        assertEquals(expected.keySet(), actual.keySet(), "test.seed=" + SEED);
         expected.forEach((id, events) -> assertEquals(
                 String.join("\n", events),
                 String.join("\n", actual.getOrDefault(id, List.of())),
-                () -> "watcher " + id + ", diff.seed=" + SEED));
+                () -> "watcher " + id + ", test.seed=" + SEED));
     }
 
     /** etcd before 3.5.16 drops a deletion at the compacted revision. Later versions and the agent keep it. */

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.process;
 
+import dev.rollcall.agent.client.Program;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -43,6 +44,7 @@ final class FaultyDisk {
      * @param work directory for temporary files
      */
     FaultyDisk(Path directory, Path work) {
+        Program.assume("cc");
         this.directory = directory;
         this.faults = work.resolve(directory.getFileName() + ".faults");
         this.trace = work.resolve(directory.getFileName() + ".trace");

@@ -23,7 +23,7 @@ class ForwardingIT {
     private static final int ROUNDS = Integer.getInteger("forwarding.rounds", 6);
     private static final int WRITES_BETWEEN = 300;
 
-    private final long seed = Long.getLong("forwarding.seed", System.nanoTime());
+    private final long seed = TestBuild.SEED;
     private final Random random = new Random(seed);
 
     @TempDir
@@ -56,7 +56,7 @@ class ForwardingIT {
                 writers.verify();
             }
         } catch (Exception | AssertionError e) {
-            throw new AssertionError("reproduce with -Dforwarding.seed=" + seed, e);
+            throw new AssertionError("reproduce with -Dtest.seed=" + seed, e);
         }
     }
 
@@ -118,7 +118,7 @@ class ForwardingIT {
                 writers.verify();
             }
         } catch (Exception | AssertionError e) {
-            throw new AssertionError("reproduce with -Dforwarding.seed=" + seed, e);
+            throw new AssertionError("reproduce with -Dtest.seed=" + seed, e);
         }
     }
 

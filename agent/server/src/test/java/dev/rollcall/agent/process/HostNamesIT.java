@@ -154,6 +154,7 @@ class HostNamesIT {
 
     /** Command line to prepend so that the process uses the file written by {@link #hosts} as {@code /etc/hosts}. */
     private List<String> ownHosts() {
+        Program.assumeNamespaces();
         return List.of(
                 "unshare",
                 "--user",

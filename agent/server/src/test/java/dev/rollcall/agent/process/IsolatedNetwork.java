@@ -36,6 +36,7 @@ final class IsolatedNetwork implements AutoCloseable {
     /** Skips the test if a program is not installed. */
     IsolatedNetwork(Path directory) throws IOException {
         List.of("unbound", "ip", "curl").forEach(Program::assume);
+        Program.assumeNamespaces();
         this.directory = directory;
         Files.writeString(directory.resolve("resolv.conf"), "nameserver 127.0.0.1\n");
         Files.writeString(directory.resolve("nsswitch.conf"), "hosts: files dns\n");

@@ -3,6 +3,7 @@ package dev.rollcall.agent.process;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.client.Program;
 import dev.rollcall.registry.fixture.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,7 +18,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests signals to the launcher, also as process 1 of a container, for which the kernel has no default signal actions. */
 class LauncherSignalsIT {
-    private static final List<String> CONTAINER = List.of("unshare", "--pid", "--fork", "--kill-child", "--mount-proc");
+    private static final List<String> CONTAINER =
+            List.of("unshare", "--user", "--map-root-user", "--pid", "--fork", "--kill-child", "--mount-proc");
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
@@ -47,12 +49,12 @@ class LauncherSignalsIT {
 
     @Test
     void stopsWhileCreatingArchiveInContainer() throws Exception {
-        assertStops(CONTAINER, "TERM", 143, "--name=n1");
+        assertStops(container(), "TERM", 143, "--name=n1");
     }
 
     @Test
     void stopsTrainingStoreOfClientAgent() throws Exception {
-        assertStops(CONTAINER, "TERM", 143, "--join=127.0.0.1:1");
+        assertStops(container(), "TERM", 143, "--join=127.0.0.1:1");
     }
 
     /** Sends a signal while the launcher creates an archive. */
@@ -71,6 +73,11 @@ class LauncherSignalsIT {
         Await.until("all processes have exited", () -> copy.processes().isEmpty());
     }
 
+    private static List<String> container() {
+        Program.assumeNamespaces();
+        return CONTAINER;
+    }
+
     private static String role(String flag) {
         return flag.startsWith("--join") ? "client" : "voter";
     }
@@ -81,7 +88,7 @@ class LauncherSignalsIT {
         List<Integer> ports = TestCluster.ports(2);
         String peer = "http://127.0.0.1:" + ports.get(1);
         Process process = copy.start(
-                CONTAINER,
+                container(),
                 Map.of("ROLLCALL_JAVA_OPTS", "-Xshare:off"),
                 log,
                 "--name=n1",

@@ -205,7 +205,8 @@ final class LiveCluster implements AutoCloseable {
     <T extends Message> T call(Node at, EtcdMethod method, Message request, Parser<T> parser) {
         Upstream client = clients.computeIfAbsent(
                 at.name,
-                name -> new Upstream(vertx, Endpoint.parseList(at.client), ClientOptions.DEFAULT, new Random()));
+                name -> new Upstream(
+                        vertx, Endpoint.parseList(at.client), ClientOptions.DEFAULT, new Random(TestBuild.SEED)));
         try {
             byte[] response = client.unary(
                             method,

@@ -4,6 +4,7 @@ import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Marks a test class that takes long, for example because it breaks disks or waits for timeouts. {@link LongTestSample} selects
@@ -11,6 +12,7 @@ import java.lang.annotation.Target;
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
+@ExtendWith(RequiredTests.class)
 public @interface LongTest {
     /** Approximate duration on two cores; of the short form if the class runs {@link #always}. */
     int seconds();

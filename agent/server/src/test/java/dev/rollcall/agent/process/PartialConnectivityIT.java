@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PartialConnectivityIT {
     private static final int VOTERS = 5;
     private static final int RANDOM_NETWORKS = Integer.getInteger("links.networks", 2);
-    private static final long SEED = Long.getLong("links.seed", System.nanoTime());
+    private static final long SEED = TestBuild.SEED;
 
     @SuppressWarnings("NullAway.Init")
     private ProxiedCluster cluster;
@@ -111,7 +111,6 @@ class PartialConnectivityIT {
     /** Three members are fully connected. Every other direction of a link works or fails at random. */
     @Test
     void servesRandomNetworksWithQuorum() throws Exception {
-        System.out.println("links.seed=" + SEED);
         Random random = new Random(SEED);
         for (int i = 0; i < RANDOM_NETWORKS; i++) {
             try (NetworkFaultScenario s = new NetworkFaultScenario(cluster, "random network " + i)) {
@@ -124,7 +123,7 @@ class PartialConnectivityIT {
                     cut[link] = random.nextBoolean() && !keeps;
                 }
                 cluster.set(Fate.DROP, (from, to) -> cut[from * VOTERS + to]);
-                assertTrue(s.awaitStable().served().size() >= quorum.size(), "links.seed=" + SEED);
+                assertTrue(s.awaitStable().served().size() >= quorum.size(), "test.seed=" + SEED);
                 s.healAndVerify();
             }
         }

@@ -107,7 +107,7 @@ class PatroniIT {
         Program.assume("patroni");
         Program.assume("psql");
         Optional<Path> programs = postgres();
-        assumeTrue(programs.isPresent(), "postgresql is not installed");
+        assumeTrue(programs.isPresent(), "postgresql is not installed: apt-get install postgresql");
         cluster = new TestCluster(directory);
         cluster.start();
         Path home = Files.createDirectory(directory.resolve("postgres"));

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * and a client stores the length of the record when each write is acknowledged. {@link PowerLoss} produces possible disk
  * contents for each step.
  */
-@LongTest(seconds = 200)
+@LongTest(seconds = 70, always = true)
 class PowerLossIT {
     private static final int DISK_MIB = 20;
     /** On a disk of this size the WALs are reset every few dozen pages, so the run has many checkpoints. */
@@ -57,7 +57,7 @@ class PowerLossIT {
     Path directory;
 
     private final List<SmallDisk> disks = new ArrayList<>();
-    private final long seed = Long.getLong("power.seed", System.nanoTime());
+    private final long seed = TestBuild.SEED;
 
     @AfterEach
     void unmount() {
@@ -153,7 +153,7 @@ class PowerLossIT {
             power.step(step);
             for (Loss loss : isRare(step) ? LOSSES : List.of(LOSSES.get(random.nextInt(LOSSES.size())))) {
                 String point = "after step " + i + ", " + step.kind() + " of " + step.name() + ", with " + loss
-                        + "; reproduce with -Dpower.seed=" + seed;
+                        + "; reproduce with -Dtest.seed=" + seed;
                 Path left = Files.createTempDirectory(temporaryDirectory(), "power");
                 try {
                     power.fail(left, loss, random);
@@ -214,7 +214,7 @@ class PowerLossIT {
             Map<String, String> found = new Store(cluster, node).all();
             writer.acknowledged.forEach((key, value) -> assertEquals(value, found.get(key), key));
         } catch (Exception | AssertionError e) {
-            throw new AssertionError("reproduce with -Dpower.seed=" + seed, e);
+            throw new AssertionError("reproduce with -Dtest.seed=" + seed, e);
         }
     }
 

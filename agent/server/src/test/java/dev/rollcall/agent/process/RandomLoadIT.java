@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Sends concurrent valid requests of random size up to every limit to a member with a small heap. The member must survive
- * and always serve another client. Runs for a minute; {@code -Dload.seconds} and {@code -Dload.seed} change that.
+ * and always serve another client. Runs for a minute; {@code -Dload.seconds} changes that.
  */
 @LongTest(seconds = 62)
 class RandomLoadIT {
@@ -48,9 +48,8 @@ class RandomLoadIT {
 
     @Test
     void servesOtherClientUnderRandomLoad() throws Exception {
-        long seed = Long.getLong("load.seed", System.nanoTime());
+        long seed = TestBuild.SEED;
         long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(Long.getLong("load.seconds", 60));
-        System.out.println("-Dload.seed=" + seed);
         try (AgentProcess agent =
                 AgentProcess.singleVoter("n1", directory).withJvm("-Xmx256m", "-XX:+ExitOnOutOfMemoryError")) {
             agent.start();

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.process;
 
+import dev.rollcall.agent.client.Program;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -26,6 +27,7 @@ final class SmallDisk implements AutoCloseable {
      * @param otherMib initial size of a file that stands for other data on the disk
      */
     SmallDisk(Path mounted, int mib, int otherMib) {
+        Program.assumeNamespaces();
         this.mounted = mounted;
         String script = "mount -t tmpfs -o size=" + mib + "m small \"$0\" && head -c " + otherMib
                 + "m /dev/zero > \"$0/other\" && echo mounted && exec cat";

@@ -23,7 +23,7 @@ class SpringExampleIT {
 
     @Test
     void applicationsFindEachOther(@TempDir Path directory) throws Exception {
-        assumeTrue(Files.exists(JAR), JAR + " has not been built");
+        assumeTrue(Files.exists(JAR), "the Spring example is not built: run mvn -f sidecar-examples/spring package");
         List<Integer> ports = TestCluster.ports(2);
         int first = ports.get(0);
         int second = ports.get(1);

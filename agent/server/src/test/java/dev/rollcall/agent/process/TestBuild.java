@@ -8,6 +8,9 @@ final class TestBuild {
     /** Whether all long tests run, each in its long form: {@code -Pfull}. */
     static final boolean FULL = "all".equals(System.getProperty("test.long"));
 
+    /** Whether the tests of every CI run fail if they cannot run, instead of being skipped. */
+    static final boolean CI = Boolean.getBoolean("test.ci");
+
     private TestBuild() {}
 
     /** How often a test repeats its work: in its short form, or with {@code -Pfull}. */

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SystemdNotifierTest {
     @Test
     void sendsStates(@TempDir Path directory) throws Exception {
-        assumeTrue(Epoll.isAvailable());
+        assumeTrue(Epoll.isAvailable(), "Netty's epoll transport is not available: use Linux on x86-64");
         BlockingQueue<String> received = new LinkedBlockingQueue<>();
         MultiThreadIoEventLoopGroup group = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
         String socket = directory.resolve("notify").toString();

@@ -96,7 +96,7 @@ class MemberAddressTest {
     @Test
     void savesAddressesOfHost() throws ConfigException {
         Optional<String> own = HostAddress.primary();
-        Assumptions.assumeTrue(own.isPresent(), "this host has no address but loopback");
+        Assumptions.assumeTrue(own.isPresent(), "this host has no address but loopback: connect it to a network");
         of("", new HttpUrl(own.get(), 2380).toString()).refresh();
         assertEquals(Map.of(own.get(), HostAddress.interfaceOf(own.get()).orElseThrow()), new AddressFile(data).read());
     }
