@@ -15,57 +15,58 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs {@code rollcall bench compare} with minimal loads. Every row must have figures for both servers. */
-@LongTest(seconds = 270)
+/**
+ * Runs the loads of {@code rollcall bench compare} in minimal sizes. Every row must have figures for both servers. The other
+ * rows are in {@link BenchEventsIT} and {@link BenchFootprintIT}, so that they rotate separately.
+ */
+@LongTest(seconds = 90)
 class BenchCompareIT {
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    Path directory;
-
     @Test
-    void printsEveryRow() throws IOException, InterruptedException {
+    void printsEveryLoad(@TempDir Path directory) throws IOException, InterruptedException {
+        List<String> rows = compare(directory, "put,range,txn,mixed,lease-keepalive,watch");
+        for (int nodes : List.of(1, 3)) {
+            assertRows(
+                    rows,
+                    nodes,
+                    "put, 1 client",
+                    "put, 16 clients",
+                    "put, 100 clients",
+                    "put, 1,000 clients",
+                    "range, serializable",
+                    "range, linearizable",
+                    "txn of 2 puts",
+                    "75 % linearizable range",
+                    "lease keepalive",
+                    "watch: 1 writer");
+        }
+    }
+
+    /** Measures the rows of {@code --only}, checks that they are complete and leave no data, and returns them. */
+    static List<String> compare(Path directory, String only) throws IOException, InterruptedException {
         Program.assume("etcd");
         Path data = Files.createDirectory(directory.resolve("data"));
         List<String> command = new ArrayList<>(AgentProcess.rollcall());
-        command.addAll(List.of("bench", "compare", "--etcd", etcd(), "--rollcall", launcher(directory)));
+        command.addAll(
+                List.of("bench", "compare", "--etcd", etcd(), "--rollcall", launcher(directory), "--only", only));
         command.addAll(List.of(
-                "--rounds", "1", "--warm-up", "1000", "--key-space", "1000", "--scale", "0.01", "--trials", "1"));
+                "--rounds", "1", "--warm-up", "200", "--key-space", "1000", "--scale", "0.01", "--trials", "1"));
         command.addAll(List.of("--keys", "2000", "--leases", "50", "--dir", data.toString(), "-w", "markdown"));
-        String output = Program.run(0, command);
-        List<String> rows =
-                output.lines().filter(line -> line.matches("\\| \\d .*")).toList();
+        List<String> rows = Program.run(0, command)
+                .lines()
+                .filter(line -> line.matches("\\| \\d .*"))
+                .toList();
         for (String row : rows) {
             assertTrue(row.contains("client role") || (!row.contains("NaN") && !row.contains(" - · ")), row);
         }
-        for (String what : List.of(
-                "put, 1 client",
-                "put, 16 clients",
-                "put, 100 clients",
-                "put, 1,000 clients",
-                "range, serializable",
-                "range, linearizable",
-                "txn of 2 puts",
-                "75 % linearizable range",
-                "lease keepalive",
-                "watch: 1 writer",
-                "50 leases that expire together")) {
-            assertTrue(has(rows, 1, what) && has(rows, 3, what), what + " is missing:\n" + output);
-        }
-        for (String what : List.of(
-                "kill -9 of the leader", "leader's machine silent", "in a watch at another", "another's lookup")) {
-            assertTrue(has(rows, 3, what), what + " is missing:\n" + output);
-        }
-        for (String what : List.of(
-                "start of a voter",
-                "idle, voter",
-                "idle, client role",
-                "restart with 2,000 keys",
-                "after putting 2,000 keys",
-                "after a restart with 2,000 keys")) {
-            assertTrue(has(rows, 1, what), what + " is missing:\n" + output);
-        }
         try (Stream<Path> left = Files.list(data)) {
             assertEquals(List.of(), left.toList());
+        }
+        return rows;
+    }
+
+    static void assertRows(List<String> rows, int nodes, String... expected) {
+        for (String what : expected) {
+            assertTrue(has(rows, nodes, what), () -> what + " is missing:\n" + String.join("\n", rows));
         }
     }
 

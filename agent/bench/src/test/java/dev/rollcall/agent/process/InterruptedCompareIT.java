@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Tests {@code rollcall bench compare} when a server or the command itself is killed: the existing results must be reported.
  */
-@LongTest(seconds = 30)
+@LongTest(seconds = 25)
 class InterruptedCompareIT {
     private static final int TIMEOUT_S = 120;
 

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests filtered queries on a voter and on a client agent, from building the index to shutdown. */
-@LongTest(seconds = 15)
+@LongTest(seconds = 10)
 class CatalogIT {
     private static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -100,6 +100,13 @@ class CatalogIT {
                 "the change is reverted",
                 () -> ids(get(port, filtered("zone == \"us-1\""))).size() == 1);
         assertTrue(get(port, "/metrics").body().contains("\nrollcall_catalog_running 1\n"));
+
+        String loaded = Files.readString(classLog(agent));
+        assertTrue(loaded.contains("com.hazelcast"));
+        assertFalse(
+                loaded.contains("hazelcast.shaded.com.fasterxml")
+                        || loaded.contains("hazelcast.shaded.tools.jackson.databind"),
+                "SECURITY.md says that these classes are not loaded");
     }
 
     /** File in which the agent's JVM logs loaded classes. */

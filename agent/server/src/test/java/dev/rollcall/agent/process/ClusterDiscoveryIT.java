@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests etcd's discovery protocol, with another cluster as its service. */
-@LongTest(seconds = 15)
+@LongTest(seconds = 5)
 class ClusterDiscoveryIT {
     @Test
     void votersFindEachOther(@TempDir Path directory) throws Exception {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that all agents return the same history, whichever of them are killed. */
-@LongTest(seconds = 60)
+@LongTest(seconds = 35)
 class HistoryIT {
     private static final String HISTORY = "/v1/services/orders/history";
 

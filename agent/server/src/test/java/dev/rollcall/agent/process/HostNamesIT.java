@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests host names that are not valid in URIs, such as {@code my_app_1} in Docker Compose. The agents use their own {@code
  * /etc/hosts}, which changes while they run.
  */
-@LongTest(seconds = 27)
+@LongTest(seconds = 20)
 class HostNamesIT {
     private static final int VOTERS = 3;
     private static final List<Integer> PORTS = TestCluster.ports(2 * VOTERS + 1);

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the user's JVM options override and never contradict those of the launcher. */
-@LongTest(seconds = 13)
+@LongTest(seconds = 5)
 class JvmOptionsIT {
     /** Prevents the creation of AppCDS archives, and prints the effective JVM flags. */
     private static final String QUIET = " -Xshare:off -XX:+PrintFlagsFinal";

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three agents hang for longer than their TTL while their services run. */
-@LongTest(seconds = 45)
+@LongTest(seconds = 15)
 class MassLossIT {
     private static final int INSTANCES = 3;
     private static final String LIST = "/v1/services/orders";

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests membership changes under load with real processes. */
-@LongTest(seconds = 100)
+@LongTest(seconds = 70)
 class MembershipIT {
     @TempDir
     @SuppressWarnings("NullAway.Init")

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests that the whole process of an agent, not only its heap, stays within a container's memory limit under large values. If
  * no cgroup can be created, the JVM gets the limit as an option and the process's memory is measured.
  */
-@LongTest(seconds = 150)
+@LongTest(seconds = 145)
 class MemoryLimitIT {
     private static final long START_S = 240;
     private static final int ROUNDS = 3;

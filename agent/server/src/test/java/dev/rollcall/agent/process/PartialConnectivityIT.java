@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * connect to a quorum. A stable leader must be elected, terms must stop increasing, and all members connected to the leader
  * must serve requests.
  */
-@LongTest(seconds = 53)
+@LongTest(seconds = 35)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PartialConnectivityIT {
     private static final int VOTERS = 5;

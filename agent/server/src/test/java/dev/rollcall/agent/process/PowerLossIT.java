@@ -23,7 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Simulates a power loss after every step of a run of real members. {@link FaultyDisk} records the file system operations,
@@ -36,9 +36,11 @@ class PowerLossIT {
     /** On a disk of this size the WALs are reset every few dozen pages, so the run has many checkpoints. */
     private static final int WRITES = 150;
 
-    private static final int REJOINS = 8;
+    private static final int REJOINS = TestBuild.rounds(2, 8);
     /** Each takes half a minute, during which the other members keep their logs. */
     private static final int REJOINS_BY_SNAPSHOT = 3;
+    /** A recovery with a snapshot is slow, so the short form checks one step of that run in this many. */
+    private static final int SNAPSHOT_STEPS = TestBuild.rounds(8, 1);
     /** Pause between writes, so that the disk has space for the writes of a fast machine. */
     private static final long PAUSE_NANOS = 2_000_000;
     /** Truncates the log every few dozen entries. */
@@ -81,7 +83,7 @@ class PowerLossIT {
             node.process.kill();
         }
         RecoveredStore recovery = new RecoveredStore();
-        int points = recoverAtEveryStep(DiskTrace.read(disk.trace()), acknowledged, recovery);
+        int points = recoverAtSteps(DiskTrace.read(disk.trace()), 1, acknowledged, recovery);
         assertTrue(points > 1_000, "only " + points + " recoveries");
         assertTrue(recovery.behind() > 0, "the state file was never behind the log");
         assertTrue(recovery.truncated() > 100, "only " + recovery.truncated() + " recoveries with a truncated log");
@@ -132,18 +134,22 @@ class PowerLossIT {
         }
         List<Step> run = DiskTrace.read(disk.trace());
         RecoveredStore recovery = new RecoveredStore(RecoveredStore.entries(learner.data), ReceivedSnapshot.of(run));
-        int points = recoverAtEveryStep(run, acknowledged, recovery);
+        int points = recoverAtSteps(run, SNAPSHOT_STEPS, acknowledged, recovery);
         System.out.println(points + " recoveries, " + recovery);
         assertTrue(
-                recovery.completed() > 100,
+                recovery.completed() > 100 / SNAPSHOT_STEPS,
                 "only " + recovery.completed() + " recoveries before the snapshot was installed");
         assertTrue(
-                recovery.installed() > 100,
+                recovery.installed() > 100 / SNAPSHOT_STEPS,
                 "only " + recovery.installed() + " recoveries after the snapshot was installed");
     }
 
-    /** Recovers from a possible disk content after each step of a run; returns the number of recoveries. */
-    private int recoverAtEveryStep(List<Step> run, List<Acknowledged> acknowledged, RecoveredStore recovery)
+    /**
+     * Recovers from a possible disk content after steps of a run; returns the number of recoveries.
+     *
+     * @param oneIn 1 for every step; otherwise the rare steps and a random share of the others
+     */
+    private int recoverAtSteps(List<Step> run, int oneIn, List<Acknowledged> acknowledged, RecoveredStore recovery)
             throws IOException {
         SplittableRandom random = new SplittableRandom(seed);
         PowerLoss power = new PowerLoss();
@@ -151,6 +157,9 @@ class PowerLossIT {
         for (int i = 0; i < run.size(); i++) {
             Step step = run.get(i);
             power.step(step);
+            if (!isRare(step) && random.nextInt(oneIn) > 0) {
+                continue;
+            }
             for (Loss loss : isRare(step) ? LOSSES : List.of(LOSSES.get(random.nextInt(LOSSES.size())))) {
                 String point = "after step " + i + ", " + step.kind() + " of " + step.name() + ", with " + loss
                         + "; reproduce with -Dtest.seed=" + seed;
@@ -177,8 +186,12 @@ class PowerLossIT {
         };
     }
 
+    static List<Boolean> withSnapshots() {
+        return TestBuild.FULL ? List.of(false, true) : List.of(false);
+    }
+
     @ParameterizedTest(name = "with a snapshot: {0}")
-    @ValueSource(booleans = {false, true})
+    @MethodSource("withSnapshots")
     void rejoinsAfterPowerLoss(boolean withSnapshots) throws Exception {
         SplittableRandom random = new SplittableRandom(seed);
         try (LiveCluster cluster = new LiveCluster(directory, withSnapshots ? SHORT_LOG : List.of())) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that lookups work without a quorum, after all voters were killed and one was restarted. */
-@LongTest(seconds = 16)
+@LongTest(seconds = 10)
 class RestartWithoutQuorumIT {
     private static final int CLIENT = TestCluster.VOTERS;
 

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests snapshot transfers. The members' logs are short, so that a restarted member needs a snapshot. */
-@LongTest(seconds = 171)
+@LongTest(seconds = 90)
 class SnapshotIT {
     private static final int SMALL = 200;
     /** A thousand of these values exceed what a leader sends to an unresponsive follower. */

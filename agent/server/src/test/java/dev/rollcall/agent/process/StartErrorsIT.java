@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests starts that must fail: exit code 2 for invalid flags and configuration files, 1 for other errors, and one line that
  * tells the operator what to do. Existing data must not change.
  */
-@LongTest(seconds = 30)
+@LongTest(seconds = 15)
 class StartErrorsIT {
     private static final int USAGE = 2;
     private static final int FAILURE = 1;

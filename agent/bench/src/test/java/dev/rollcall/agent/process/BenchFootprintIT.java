@@ -1,0 +1,26 @@
+package dev.rollcall.agent.process;
+
+import static dev.rollcall.agent.process.BenchCompareIT.assertRows;
+
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the rows of {@code rollcall bench compare} that measure starts and memory. */
+@LongTest(seconds = 100)
+class BenchFootprintIT {
+    @Test
+    void printsEveryRow(@TempDir Path directory) throws Exception {
+        List<String> rows = BenchCompareIT.compare(directory, "start,idle-memory,restart");
+        assertRows(
+                rows,
+                1,
+                "start of a voter",
+                "idle, voter",
+                "idle, client role",
+                "restart with 2,000 keys",
+                "after putting 2,000 keys",
+                "after a restart with 2,000 keys");
+    }
+}
