@@ -63,6 +63,7 @@ class PurityTest {
                     "java.util",
                     "java.util.function",
                     "java.util.random",
+                    "org.apiguardian.api",
                     "org.jspecify.annotations");
 
     @ArchTest

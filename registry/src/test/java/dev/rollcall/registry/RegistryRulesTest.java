@@ -25,6 +25,7 @@ class RegistryRulesTest {
                     "io.vertx.core..",
                     "io.netty..",
                     "org.slf4j..",
+                    "org.apiguardian.api",
                     "org.jspecify..",
                     "org.pcollections..",
                     "java..");
@@ -50,7 +51,7 @@ class RegistryRulesTest {
             .resideInAPackage("..registry.balance..")
             .should()
             .onlyDependOnClassesThat()
-            .resideInAnyPackage("..registry.balance..", "org.jspecify..", "java..");
+            .resideInAnyPackage("..registry.balance..", "org.apiguardian.api", "org.jspecify..", "java..");
 
     @ArchTest
     static final ArchRule NO_CYCLES =

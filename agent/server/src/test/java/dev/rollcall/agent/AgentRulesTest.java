@@ -149,5 +149,6 @@ class AgentRulesTest {
                     "com.google.re2j..",
                     "java.lang..",
                     "java.util..",
+                    "org.apiguardian.api",
                     "org.jspecify..");
 }
