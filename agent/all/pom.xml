@@ -19,5 +19,18 @@
       <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-agent-cli</artifactId>
     </dependency>
+    <!-- The agent does not use these, but programs get them through this artifact. The first brings protobuf-java-util. -->
+    <dependency>
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-grpc-server</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-micrometer-metrics</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.hdrhistogram</groupId>
+      <artifactId>HdrHistogram</artifactId>
+    </dependency>
   </dependencies>
 </project>
