@@ -1,63 +1,197 @@
 package dev.rollcall.agent.process;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import java.nio.file.Files;
+import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.config.Version;
+import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.storage.api.AuthRoleAddRequest;
+import dev.rollcall.storage.api.AuthRoleListRequest;
+import dev.rollcall.storage.api.AuthRoleListResponse;
+import dev.rollcall.storage.api.KeyValue;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Test;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Upgrades a cluster from the previous release to this build, one member after another, and back again, while clients write.
- * Runs only with {@code -Drollcall.previous=DIRECTORY}, an installation of that release, which {@code .ci/previous-release}
- * prepares.
- */
+/** Follows {@code docs/upgrading.md} from each release to this build and back, under writers and a gateway. */
+@LongTest(seconds = 80, always = true)
 class RollingUpgradeIT {
-    private static final int WRITES = 100;
+    private static final int WRITES = 50;
+    private static final int REQUESTS = 10;
+
+    /** The fields of an instance that every release lists. */
+    private static final List<String> FIELDS =
+            List.of("id", "address", "port", "status", "zone", "tags", "meta", "weight");
 
     /** Errors after which a client can try again, at another member or later. */
     private static final Pattern RETRIABLE = Pattern.compile(
             "etcdserver: (request timed out|leader changed|no leader|server stopped).*|rollcall: (endpoint|no endpoint) .*");
 
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    Path directory;
+    private record Step(int agent, Path jar) {}
 
-    @Test
-    void upgradesAndDowngradesWithoutLosingWrites() throws Exception {
-        String installation = System.getProperty("rollcall.previous", "");
-        assumeTrue(!installation.isEmpty(), "no previous release: -Drollcall.previous is not set");
-        Path previous = Path.of(installation, "rollcall.jar").toAbsolutePath();
-        assertTrue(Files.exists(previous), () -> previous + " does not exist");
-        Path current = Path.of(System.getProperty("rollcall.jar")).toAbsolutePath();
-        try (TestCluster cluster = new TestCluster(directory)) {
-            IntStream.range(0, cluster.size()).forEach(i -> cluster.agent(i).setJar(previous));
+    @ParameterizedTest
+    @MethodSource(Release.ALL)
+    void upgradesAndGoesBack(Release release, @TempDir Path directory) throws Exception {
+        List<Step> steps = steps(release.jar());
+        try (TestCluster cluster = new TestCluster(directory);
+                ServiceTraffic traffic = new ServiceTraffic(cluster)) {
+            IntStream.range(0, cluster.size()).forEach(i -> cluster.agent(i).setJar(release.jar()));
             cluster.start();
+            awaitSameInstances(cluster);
+            traffic.start(release, directory);
             List<String> urls =
                     IntStream.range(0, cluster.size()).mapToObj(cluster::url).toList();
-            try (SingleAttemptWriters writers = new SingleAttemptWriters(urls, 2)) {
-                for (Path build : List.of(current, previous)) {
-                    // The leader is one of them. The last one is the client agent.
-                    for (int i = 0; i < cluster.size(); i++) {
-                        writers.awaitAcknowledged(WRITES);
-                        assertEquals(0, cluster.agent(i).terminate(), cluster.agent(i)::log);
-                        cluster.agent(i).setJar(build);
-                        cluster.agent(i).start();
-                        cluster.awaitReady(i);
-                    }
+            try (SingleAttemptWriters writers = new SingleAttemptWriters(urls, 1)) {
+                for (Step step : steps) {
+                    AgentProcess agent = cluster.agent(step.agent());
+                    assertEquals(0, agent.terminate(), agent::log);
+                    agent.setJar(step.jar());
+                    agent.start();
+                    // Not needed for the result, but each attempt of the doctor starts a JVM.
+                    cluster.awaitReady(step.agent());
+                    awaitDoctor(cluster.url(step.agent()));
+                    awaitSameInstances(cluster);
+                    writers.awaitAcknowledged(WRITES);
+                    traffic.awaitRequests(REQUESTS);
                 }
-                writers.awaitAcknowledged(WRITES);
                 writers.verify();
                 assertEquals(
                         List.of(),
                         writers.errors().stream()
                                 .filter(error -> !RETRIABLE.matcher(error).matches())
                                 .toList());
+            }
+            assertEquals(Set.of(), traffic.failures());
+            assertSameKeys(cluster);
+            assertDoctorTellsBuildsApart(cluster, release);
+        }
+    }
+
+    /**
+     * All agents are upgraded, voters first. Then the client agent and a voter go back, or two voters in the long form. The
+     * cluster ends mixed.
+     */
+    private static List<Step> steps(Path release) {
+        List<Integer> voters =
+                new ArrayList<>(IntStream.range(0, TestCluster.VOTERS).boxed().toList());
+        Collections.shuffle(voters, new Random(TestBuild.SEED));
+        List<Step> steps = new ArrayList<>();
+        voters.forEach(voter -> steps.add(new Step(voter, AgentProcess.currentJar())));
+        steps.add(new Step(TestCluster.VOTERS, AgentProcess.currentJar()));
+        voters.subList(0, TestBuild.rounds(1, 2)).forEach(voter -> steps.add(new Step(voter, release)));
+        if (TestBuild.FULL) {
+            steps.add(new Step(TestCluster.VOTERS, release));
+        }
+        return steps;
+    }
+
+    /** The step of the manual. */
+    private static void awaitDoctor(String url) {
+        Awaitility.await()
+                .pollDelay(Duration.ZERO)
+                .atMost(Duration.ofMinutes(2))
+                .untilAsserted(() -> {
+                    var doctor = AgentProcess.command(
+                            AgentProcess.currentJar(), "doctor", "--upgrading", "--endpoints", url);
+                    assertEquals(0, doctor.exitCode(), doctor.output());
+                });
+    }
+
+    private static void awaitSameInstances(TestCluster cluster) {
+        Await.until("all agents list the same instances, one of each agent", () -> {
+            Set<Set<String>> lists = new HashSet<>();
+            for (int i = 0; i < cluster.size(); i++) {
+                JsonArray listed = new JsonObject(
+                                cluster.get(i, "/v1/services/web?all=true").body())
+                        .getJsonArray("instances");
+                Set<String> instances = new TreeSet<>();
+                for (int at = 0; at < listed.size(); at++) {
+                    instances.add(FIELDS.stream()
+                            .map(listed.getJsonObject(at)::getValue)
+                            .toList()
+                            .toString());
+                }
+                lists.add(instances);
+            }
+            return lists.size() == 1
+                    && lists.iterator().next().stream()
+                                    .filter(instance -> instance.contains("passing"))
+                                    .count()
+                            == cluster.size();
+        });
+    }
+
+    private static void assertSameKeys(TestCluster cluster) {
+        long revision = 0;
+        Set<List<KeyValue>> contents = new HashSet<>();
+        for (int i = 0; i < TestCluster.VOTERS; i++) {
+            try (StoreClient store = new StoreClient(URI.create(cluster.url(i)).getPort())) {
+                revision = i == 0 ? store.revision() : revision;
+                contents.add(store.all(revision).getKvsList());
+            }
+        }
+        assertEquals(1, contents.size(), "members have different keys at revision " + revision);
+    }
+
+    /** The cluster is idle, so the doctor compares the data of all members. */
+    private static void assertDoctorTellsBuildsApart(TestCluster cluster, Release release) throws Exception {
+        var doctor = AgentProcess.command(
+                AgentProcess.currentJar(), "doctor", "--endpoints", cluster.url(TestCluster.VOTERS));
+        assertEquals(1, doctor.exitCode(), doctor.output());
+        assertTrue(
+                doctor.output()
+                        .lines()
+                        .anyMatch(line -> line.startsWith("versions: ")
+                                && line.contains(release.name())
+                                && line.contains(Version.COMMIT)),
+                doctor.output());
+        assertFalse(doctor.output().contains("data: "), doctor.output());
+    }
+
+    /** The first user or role changes the format of the state file. */
+    @ParameterizedTest
+    @MethodSource(Release.ALL)
+    void releaseKeepsRolesOrRefusesThem(Release release, @TempDir Path directory) {
+        Path jar = release.jar();
+        try (AgentProcess agent = AgentProcess.singleVoter("n1", directory)) {
+            AgentMonitor monitor = new AgentMonitor(agent.clientPort());
+            agent.start();
+            monitor.awaitReady();
+            try (StoreClient store = new StoreClient(agent.clientPort())) {
+                store.call(EtcdMethod.ROLE_ADD, AuthRoleAddRequest.newBuilder().setName("app"));
+            }
+            assertEquals(0, agent.terminate(), agent::log);
+            agent.setJar(jar);
+            agent.start();
+            Await.until(
+                    "the release starts or exits",
+                    () -> !agent.alive() || monitor.get("/readyz").statusCode() == 200);
+            if (agent.alive()) {
+                try (StoreClient store = new StoreClient(agent.clientPort())) {
+                    var roles = store.call(
+                            EtcdMethod.ROLE_LIST, AuthRoleListRequest.newBuilder(), AuthRoleListResponse.parser());
+                    assertEquals(List.of("app"), roles.getRolesList());
+                }
+            } else {
+                assertEquals(1, agent.awaitExit());
+                assertTrue(agent.log().contains("start it with the newer version"), agent::log);
             }
         }
     }

@@ -2,6 +2,7 @@ package dev.rollcall.agent.process;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -34,7 +35,7 @@ final class AgentProcess implements AutoCloseable {
     AgentProcess(String name, Path directory, List<String> arguments) {
         this.name = name;
         this.log = directory.resolve(name + ".log");
-        this.arguments = List.copyOf(arguments);
+        this.arguments = new ArrayList<>(arguments);
     }
 
     /** Creates a single-member cluster on free ports. */
@@ -65,6 +66,18 @@ final class AgentProcess implements AutoCloseable {
     /** Adds JVM options, which override the default ones. */
     AgentProcess withJvm(String... options) {
         jvm.addAll(List.of(options));
+        return this;
+    }
+
+    /** Adds arguments of {@code rollcall agent}. */
+    AgentProcess withArguments(String... more) {
+        arguments.addAll(List.of(more));
+        return this;
+    }
+
+    /** Removes the flags of the first start, for a data directory that was created with other ports. */
+    AgentProcess withExistingCluster() {
+        arguments.removeIf(argument -> argument.startsWith("--initial-"));
         return this;
     }
 
@@ -183,6 +196,24 @@ final class AgentProcess implements AutoCloseable {
         if (alive()) {
             kill();
         }
+    }
+
+    /** The result of a command. The output includes standard error. */
+    record Result(int exitCode, String output) {}
+
+    /** Runs a command of any build. */
+    static Result command(Path jar, String... words) throws IOException, InterruptedException {
+        List<String> line =
+                new ArrayList<>(List.of(JAVA, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-jar", jar.toString()));
+        line.addAll(List.of(words));
+        Process command = new ProcessBuilder(line).redirectErrorStream(true).start();
+        String output = new String(command.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        return new Result(command.waitFor(), output);
+    }
+
+    /** The jar of this build. */
+    static Path currentJar() {
+        return Path.of(System.getProperty("rollcall.jar"));
     }
 
     /** Command line of this build, to which a command is added. */

@@ -1,0 +1,167 @@
+package dev.rollcall.agent.process;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.storage.api.AlarmRequest.AlarmAction;
+import io.vertx.core.json.Json;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import org.awaitility.Awaitility;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Opens what each release has stored, and expects what the release itself has read from it. See {@link StoredDataRecorder}. */
+class StoredDataIT {
+    /** The release with another hash of the same keys. */
+    private static final String OTHER_HASH = "8a8d120";
+
+    @ParameterizedTest
+    @MethodSource(Release.ALL)
+    void opensDataDirectoryAndServices(Release release, @TempDir Path directory) throws Exception {
+        JsonObject expected = unpack(release, directory);
+        try (AgentProcess agent = agent(directory)) {
+            Path services = directory.resolve(StoredData.MEMBER).resolve("services.json");
+            String saved = "";
+            if (expected.containsKey("services")) {
+                // The checks connect to the agent itself, which has another port in each run.
+                saved = Files.readString(services)
+                        .replace("127.0.0.1:" + expected.getInteger("port"), "127.0.0.1:" + agent.clientPort());
+                Files.writeString(services, saved);
+            }
+            for (boolean restarted : new boolean[] {false, true}) {
+                try (StoreClient store = start(agent, expected)) {
+                    assertContent(release, expected, agent, store, restarted);
+                    assertEquals(expected.getJsonArray("cluster"), StoredData.cluster(store));
+                    store.alarm(AlarmAction.DEACTIVATE);
+                    store.put("written", "by this build", 0);
+                    if (!saved.isEmpty()) {
+                        awaitPage(agent, "/v1/agent/services", expected.getValue("services"));
+                        // The agent writes the file from what it has read.
+                        StoredData.put(agent, "/v1/agent/service/register", "{\"Name\":\"added\"}");
+                        assertTrue(Files.readString(services).contains("added"));
+                        StoredData.put(agent, "/v1/agent/service/deregister/added", "");
+                        assertContains(
+                                "services.json", new JsonObject(saved), new JsonObject(Files.readString(services)));
+                    }
+                    store.alarm(AlarmAction.ACTIVATE);
+                }
+                agent.kill();
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource(Release.ALL)
+    void restoresSnapshot(Release release, @TempDir Path unpacked, @TempDir Path directory) throws Exception {
+        JsonObject expected = unpack(release, unpacked);
+        String peer = "http://127.0.0.1:" + TestCluster.ports(1).get(0);
+        var restored = AgentProcess.command(
+                AgentProcess.currentJar(),
+                "snapshot",
+                "restore",
+                unpacked.resolve(StoredData.SNAPSHOT).toString(),
+                "--name=" + StoredData.MEMBER,
+                "--data-dir=" + directory.resolve(StoredData.MEMBER),
+                "--initial-cluster=" + StoredData.MEMBER + "=" + peer,
+                "--initial-advertise-peer-urls=" + peer);
+        assertEquals(0, restored.exitCode(), restored.output());
+        try (AgentProcess agent = agent(directory)) {
+            for (boolean restarted : new boolean[] {false, true}) {
+                try (StoreClient store = start(agent, expected)) {
+                    assertContent(release, expected, agent, store, restarted);
+                    store.put("written", "by this build", 0);
+                }
+                assertEquals(0, agent.terminate(), agent::log);
+            }
+        }
+    }
+
+    private static JsonObject unpack(Release release, Path directory) throws IOException {
+        Path recorded = StoredData.directory(release);
+        assertTrue(Files.exists(recorded), "release " + release + " has no recorded data: see docs/upgrading.md");
+        Files.createDirectory(directory.resolve(StoredData.MEMBER));
+        try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(recorded.resolve(StoredData.ARCHIVE)))) {
+            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                Files.copy(zip, directory.resolve(entry.getName()));
+            }
+        }
+        return new JsonObject(Files.readString(recorded.resolve(StoredData.EXPECTED)));
+    }
+
+    private static AgentProcess agent(Path directory) throws IOException {
+        return StoredData.withUser(AgentProcess.singleVoter(StoredData.MEMBER, directory), directory)
+                .withExistingCluster()
+                .withArguments("--enable-script-checks", "--auto-compaction-retention=0", "--drain-delay=0s");
+    }
+
+    private static StoreClient start(AgentProcess agent, JsonObject expected) {
+        agent.start();
+        AgentMonitor monitor = new AgentMonitor(agent.clientPort());
+        Await.until(
+                "the agent is ready",
+                () -> !agent.alive() || monitor.get("/readyz").statusCode() == 200);
+        assertTrue(agent.alive(), agent::log);
+        StoreClient store = new StoreClient(agent.clientPort());
+        if (expected.getBoolean("users")) {
+            store.logIn("root", StoredData.PASSWORD);
+        }
+        return store;
+    }
+
+    private static void assertContent(
+            Release release, JsonObject expected, AgentProcess agent, StoreClient store, boolean restarted) {
+        long revision = expected.getLong("revision");
+        assertContains(
+                "content",
+                expected.getValue("content"),
+                StoredData.content(store, expected.getLong("compacted"), revision, expected.getBoolean("users")));
+        if (!release.name().equals(OTHER_HASH)) {
+            assertEquals(expected.getInteger("hash"), StoredData.hash(store, revision), "hashkv");
+        }
+        expected.getJsonObject("pages").forEach(page -> awaitPage(agent, page.getKey(), page.getValue()));
+        assertEquals(
+                restarted,
+                store.all(0).getKvsList().stream()
+                        .anyMatch(pair -> pair.getKey().toStringUtf8().equals("written")));
+    }
+
+    private static void awaitPage(AgentProcess agent, String path, Object expected) {
+        AgentMonitor monitor = new AgentMonitor(agent.clientPort());
+        Awaitility.await()
+                .pollDelay(Duration.ZERO)
+                .atMost(Duration.ofMinutes(1))
+                .untilAsserted(() -> {
+                    var response = monitor.get(path);
+                    assertEquals(200, response.statusCode(), response::body);
+                    assertContains(path, expected, Json.decodeValue(response.body()));
+                });
+    }
+
+    /** Requires equal values, except that objects may have further fields. */
+    private static void assertContains(String path, @Nullable Object expected, @Nullable Object actual) {
+        if (expected instanceof JsonObject fields) {
+            JsonObject found = assertInstanceOf(JsonObject.class, actual, path);
+            fields.forEach(field ->
+                    assertContains(path + "." + field.getKey(), field.getValue(), found.getValue(field.getKey())));
+        } else if (expected instanceof JsonArray elements) {
+            JsonArray found = assertInstanceOf(JsonArray.class, actual, path);
+            for (int i = 0; i < Math.min(elements.size(), found.size()); i++) {
+                assertContains(path + "[" + i + "]", elements.getValue(i), found.getValue(i));
+            }
+            assertEquals(elements.size(), found.size(), () -> path + ": " + found);
+        } else {
+            assertEquals(expected, actual, path);
+        }
+    }
+}
