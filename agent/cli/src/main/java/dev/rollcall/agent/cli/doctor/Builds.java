@@ -5,7 +5,7 @@ import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 
-/** Names the build that an agent runs. Two builds that can be told apart have different names. */
+/** Names the build that an agent runs. The name includes the commit or the release. */
 public final class Builds {
     /** The first release. Its hash of the keys is a running checksum, that of all later builds a sum of checksums. */
     static final String FIRST_RELEASE = "0.1.0 (release 8a8d120)";
