@@ -38,6 +38,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -89,7 +90,7 @@ final class StoredData {
             for (KeyValue pair : store.all(at).getKvsList()) {
                 String key = TextFormat.escapeBytes(pair.getKey());
                 after.put(key, pair);
-                if (!pair.equals(before.remove(key))) {
+                if (!Objects.equals(pair, before.remove(key))) {
                     changes.add(
                             at + " put " + key + " create=" + pair.getCreateRevision() + " mod=" + pair.getModRevision()
                                     + " version=" + pair.getVersion() + " lease=" + pair.getLease() + " "
