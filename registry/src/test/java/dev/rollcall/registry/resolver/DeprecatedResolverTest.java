@@ -15,6 +15,7 @@ import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.RequestOptions;
 import io.vertx.core.net.HostAndPort;
 import io.vertx.core.net.endpoint.LoadBalancer;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
@@ -71,7 +72,7 @@ class DeprecatedResolverTest {
     @Test
     void skipsServerForOneSecondAfterFailedConnect() throws Exception {
         try (Socket refusing = new Socket()) {
-            refusing.bind(new InetSocketAddress("127.0.0.1", 0));
+            refusing.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
             agent.publish("web", endpoint("a", refusing.getLocalPort()), endpoint("b", port));
             AtomicLong clock = new AtomicLong();
             LoadBalancer first = servers -> () -> 0;
@@ -88,6 +89,7 @@ class DeprecatedResolverTest {
             clock.set(SkipFailedServers.DEFAULT_SKIP_TIME.toNanos());
             failure(get(client));
             until("the second failure is reported", () -> outcomes.size() == 3);
+            value(client.close());
             assertEquals(List.of("failed a sent=false", "answered b", "failed a sent=false"), outcomes);
         }
     }

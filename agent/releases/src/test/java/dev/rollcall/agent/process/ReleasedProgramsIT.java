@@ -11,6 +11,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Files;
@@ -32,7 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Programs written against a release compile and run with the libraries and an agent of this build. */
 class ReleasedProgramsIT {
-    private static final Duration TIMEOUT = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final String EXAMPLES = "sidecar-examples/target/rollcall-sidecar-examples.jar";
 
     private static HttpServer service;
@@ -40,7 +41,7 @@ class ReleasedProgramsIT {
 
     @BeforeAll
     static void startServiceAndAgent(@TempDir Path directory) throws IOException {
-        service = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        service = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         service.createContext("/", exchange -> {
             byte[] body = ("web got " + exchange.getRequestURI()).getBytes(UTF_8);
             exchange.sendResponseHeaders(200, body.length);
