@@ -31,6 +31,8 @@ final class SnapshotFiles {
             Usage: rollcall snapshot status FILE [-w table|json]
             Verifies every checksum of a saved snapshot and prints its revision and size.
 
+              -w, --write-out FORMAT   table or json (default: table)
+
             Example: rollcall snapshot status backup.db
             """;
     private static final String RESTORE_HELP = """
