@@ -183,10 +183,13 @@ class GrpcConnectionTest {
             Promise<Void> hold = service.holdPuts();
             put(client, 3, "small", 1);
             server.until("the put has arrived", () -> service.puts.get() == 2);
-            for (int stream = 5; stream < 21; stream += 2) {
-                get(client, stream, "large");
-            }
-            server.until("responses wait", () -> server.memory().heldBytes() > large);
+            // One write, because a busy connection is not read. The sockets take the first responses, but not eight.
+            client.sendRepeatedly(
+                    16,
+                    i -> i % 2 == 0
+                            ? RawConnection.frame(HEADERS, END_HEADERS, i + 5, client.call(GET))
+                            : RawConnection.frame(DATA, END_STREAM, i + 4, GrpcChannel.framed(TestService.key("large"))));
+            server.until("all gets are answered", () -> service.gets.get() == 8);
             hold.complete();
             server.until("the put is answered", () -> service.delayedResponses.get() == 1);
             assertTrue(server.memory().heldBytes() > large, "the connection is not busy");

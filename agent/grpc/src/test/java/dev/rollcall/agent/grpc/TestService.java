@@ -36,6 +36,7 @@ final class TestService {
 
     /** Puts that have begun. */
     final AtomicInteger puts = new AtomicInteger();
+    final AtomicInteger gets = new AtomicInteger();
 
     /** Responses to delayed puts. */
     final AtomicInteger delayedResponses = new AtomicInteger();
@@ -126,6 +127,7 @@ final class TestService {
         } else {
             respond(call, value);
         }
+        gets.incrementAndGet();
     }
 
     private void copy(ServerCall call, byte[] request) {
