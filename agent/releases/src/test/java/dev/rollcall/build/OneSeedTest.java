@@ -3,6 +3,7 @@ package dev.rollcall.build;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,12 +34,9 @@ class OneSeedTest {
     }
 
     private static void assertNoMatch(String paths, String forbidden, String advice) throws IOException {
-        List<Path> files;
-        try (Stream<Path> all = Files.find(ROOT, 20, (file, attributes) -> attributes.isRegularFile())) {
-            files = all.filter(file ->
-                            file.toString().matches(paths) && !file.toString().contains("/target/"))
-                    .toList();
-        }
+        List<Path> files = sources(ROOT.toFile())
+                .filter(file -> file.toString().matches(paths))
+                .toList();
         assertTrue(files.size() > 10, files::toString);
         Pattern pattern = Pattern.compile(forbidden);
         List<String> found = new ArrayList<>();
@@ -48,5 +46,11 @@ class OneSeedTest {
                     .forEach(line -> found.add(ROOT.relativize(file) + ": " + line.strip()));
         }
         assertEquals(List.of(), found, advice);
+    }
+
+    /** Does not enter the directories that change while a build runs. */
+    private static Stream<Path> sources(File file) {
+        File[] children = file.listFiles(child -> !List.of("target", ".git").contains(child.getName()));
+        return children == null ? Stream.of(file.toPath()) : Stream.of(children).flatMap(OneSeedTest::sources);
     }
 }

@@ -188,7 +188,8 @@ class GrpcConnectionTest {
                     16,
                     i -> i % 2 == 0
                             ? RawConnection.frame(HEADERS, END_HEADERS, i + 5, client.call(GET))
-                            : RawConnection.frame(DATA, END_STREAM, i + 4, GrpcChannel.framed(TestService.key("large"))));
+                            : RawConnection.frame(
+                                    DATA, END_STREAM, i + 4, GrpcChannel.framed(TestService.key("large"))));
             server.until("all gets are answered", () -> service.gets.get() == 8);
             hold.complete();
             server.until("the put is answered", () -> service.delayedResponses.get() == 1);

@@ -36,6 +36,7 @@ final class TestService {
 
     /** Puts that have begun. */
     final AtomicInteger puts = new AtomicInteger();
+
     final AtomicInteger gets = new AtomicInteger();
 
     /** Responses to delayed puts. */

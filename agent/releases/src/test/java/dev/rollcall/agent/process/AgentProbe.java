@@ -102,7 +102,8 @@ final class AgentProbe {
             String[] words = step.split(" ", 3);
             if (words[0].equals("RUN")) {
                 JarCommands.Result result = commands.run(text.substring(4).replace("$URL", url));
-                if (result.exit() == 0) {
+                // doctor exits with 1 after a report of problems.
+                if (result.exit() == 0 || result.output().startsWith("[{")) {
                     add(role + " " + step, result.output());
                 }
             } else if (words[0].equals("RECORD")) {

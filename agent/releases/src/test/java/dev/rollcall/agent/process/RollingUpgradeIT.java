@@ -85,8 +85,8 @@ class RollingUpgradeIT {
     }
 
     /**
-     * All agents are upgraded, voters first. Then the client agent and a voter go back, or two voters in the long form. The
-     * cluster ends mixed.
+     * All agents are upgraded, voters first. Then one voter goes back; in the long form two voters and the client agent.
+     * The cluster ends mixed.
      */
     private static List<Step> steps(Path release) {
         List<Integer> voters =

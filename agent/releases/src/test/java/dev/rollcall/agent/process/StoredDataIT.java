@@ -89,7 +89,8 @@ class StoredDataIT {
 
     private static JsonObject unpack(Release release, Path directory) throws IOException {
         Path recorded = StoredData.directory(release);
-        assertTrue(Files.exists(recorded), "release " + release + " has no recorded data: see docs/upgrading.md");
+        assertTrue(
+                Files.exists(recorded), "release " + release + " has no recorded data: see agent/releases/README.md");
         Files.createDirectory(directory.resolve(StoredData.MEMBER));
         try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(recorded.resolve(StoredData.ARCHIVE)))) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {

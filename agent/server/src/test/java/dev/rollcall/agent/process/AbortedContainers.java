@@ -16,17 +16,17 @@ import org.junit.platform.launcher.TestIdentifier;
 public final class AbortedContainers implements TestExecutionListener {
     @Override
     public void executionFinished(TestIdentifier container, TestExecutionResult result) {
-        if (!container.isContainer() || result.getStatus() != TestExecutionResult.Status.ABORTED) {
-            return;
-        }
-        String type = container.getUniqueIdObject().getSegments().get(1).getValue();
-        String reason = result.getThrowable().map(Throwable::getMessage).orElse("");
+        Path file = Path.of(System.getProperty("basedir", ""), "target", "aborted")
+                .resolve(Integer.toHexString(container.getUniqueId().hashCode()) + ".txt");
         try {
-            Path directory = Files.createDirectories(Path.of(System.getProperty("basedir", ""), "target", "aborted"));
-            Files.write(
-                    directory.resolve(
-                            Integer.toHexString(container.getUniqueId().hashCode()) + ".txt"),
-                    List.of(Long.toString(TestBuild.SEED), type, reason));
+            if (container.isContainer() && result.getStatus() == TestExecutionResult.Status.ABORTED) {
+                String type = container.getUniqueIdObject().getSegments().get(1).getValue();
+                String reason = result.getThrowable().map(Throwable::getMessage).orElse("");
+                Files.createDirectories(file.getParent());
+                Files.write(file, List.of(Long.toString(TestBuild.SEED), type, reason));
+            } else {
+                Files.deleteIfExists(file); // from an earlier build with the same seed
+            }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
