@@ -29,7 +29,7 @@ final class HealthCheck {
     private CheckDefinition definition;
     private ResultSource source;
     private CheckState state;
-    private Instant since = Instant.now();
+    private Instant since;
     private String output = "not checked yet";
     /** Output of the probe or report that changed the status. */
     private String reason = "";
@@ -50,6 +50,7 @@ final class HealthCheck {
             Status initial,
             Runnable onStatus) {
         this.loop = loop;
+        this.since = Instant.ofEpochMilli(loop.currentTimeMillis());
         this.probes = probes;
         this.instance = instance;
         this.definition = definition;
@@ -184,7 +185,7 @@ final class HealthCheck {
         output = result.output();
         logReason(result, before);
         if (state.status() != before) {
-            since = Instant.now();
+            since = Instant.ofEpochMilli(loop.currentTimeMillis());
             reason = definition.target() + ": " + result.summary();
         }
         if (first || state.status() != before) {

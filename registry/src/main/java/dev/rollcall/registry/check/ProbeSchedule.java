@@ -2,7 +2,6 @@ package dev.rollcall.registry.check;
 
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.loop.EventLoopExecutor;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -28,7 +27,7 @@ final class ProbeSchedule implements ResultSource {
     @Override
     public void start() {
         long spreadMs = Math.max(1, intervalMs / 10);
-        timer = loop.after(ThreadLocalRandom.current().nextLong(spreadMs), this::runProbe);
+        timer = loop.after(loop.random().nextLong(spreadMs), this::runProbe);
     }
 
     @Override
@@ -41,11 +40,11 @@ final class ProbeSchedule implements ResultSource {
         if (stopped) {
             return;
         }
-        long startNanos = System.nanoTime();
+        long startNanos = loop.nanoTime();
         // An exception here is a fault of the agent, not of the service; the check continues.
         probe.run().otherwise(ProbeSchedule::failedProbe).onSuccess(result -> {
             if (!stopped) {
-                long elapsedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+                long elapsedMs = TimeUnit.NANOSECONDS.toMillis(loop.nanoTime() - startNanos);
                 timer = loop.after(intervalMs - elapsedMs, this::runProbe);
                 onResult.accept(result);
             }

@@ -15,7 +15,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Creates the probes of an agent and owns what they share: connections and commands. */
-public final class Probes {
+public class Probes {
     private final EventLoopExecutor loop;
     private final CheckConnections connections;
     private final CommandRunner commands;

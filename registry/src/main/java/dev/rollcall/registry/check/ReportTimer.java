@@ -27,9 +27,9 @@ final class ReportTimer implements ResultSource {
     @Override
     public void start() {
         loop.cancel(timer);
-        long startNanos = System.nanoTime();
+        long startNanos = loop.nanoTime();
         timer = loop.after(ttl.toMillis(), () -> {
-            long lateMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) - ttl.toMillis();
+            long lateMs = TimeUnit.NANOSECONDS.toMillis(loop.nanoTime() - startNanos) - ttl.toMillis();
             if (stopped) {
                 return;
             }

@@ -31,12 +31,13 @@ final class EarlierLosses {
     private final KeyValue store;
     private final HistoryReader history;
     private final EndpointTable table;
-    private final long nowMs = System.currentTimeMillis();
+    private final long nowMs;
     /** The last event of each instance by its key, newest first. */
     private final Map<String, HistoryEvent> last = new LinkedHashMap<>();
 
     EarlierLosses(EventLoopExecutor loop, KeyValue store, HistoryReader history, EndpointTable table) {
         this.loop = loop;
+        this.nowMs = loop.currentTimeMillis();
         this.store = store;
         this.history = history;
         this.table = table;

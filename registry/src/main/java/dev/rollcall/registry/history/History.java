@@ -10,7 +10,6 @@ import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.TableSnapshot;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
 
 /**
@@ -50,8 +49,13 @@ public final class History {
      *     no keys of its own
      */
     public History(Vertx vertx, KeyValue store, String agent, boolean member, EndpointTable table) {
+        this(new EventLoopExecutor(vertx), store, agent, member, table);
+    }
+
+    /** Uses the given loop, for example that of a simulation. */
+    public History(EventLoopExecutor loop, KeyValue store, String agent, boolean member, EndpointTable table) {
         this(
-                vertx,
+                loop,
                 store,
                 agent,
                 member ? MEMBER_DELAY : CLIENT_DELAY,
@@ -65,12 +69,18 @@ public final class History {
     }
 
     /** @param emptyRevision returns a store revision without instances; 0 if there are instances */
-    History(Vertx vertx, KeyValue store, String agent, Delay delay, Limits limits, LongSupplier emptyRevision) {
-        this.loop = new EventLoopExecutor(vertx);
+    History(
+            EventLoopExecutor loop,
+            KeyValue store,
+            String agent,
+            Delay delay,
+            Limits limits,
+            LongSupplier emptyRevision) {
+        this.loop = loop;
         this.store = store;
         this.emptyRevision = emptyRevision;
-        this.reader = new HistoryReader(vertx, store);
-        this.recorder = new Recorder(loop, store, limits, new Backoff(50, 5_000, ThreadLocalRandom.current()));
+        this.reader = new HistoryReader(loop, store);
+        this.recorder = new Recorder(loop, store, limits, new Backoff(50, 5_000, loop.random()));
         this.election = new RecorderElection(loop, store, agent, delay, new RecorderElection.Listener() {
             @Override
             public void elected(Compare condition) {

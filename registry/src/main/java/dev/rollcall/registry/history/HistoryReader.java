@@ -6,7 +6,6 @@ import dev.rollcall.registry.port.KeyValue.Page;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Range;
 import io.vertx.core.Future;
-import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +19,7 @@ public final class HistoryReader {
     /** Maximum number of pages read for one result. */
     private static final int MAX_PAGES = 50;
 
-    private final Vertx vertx;
+    private final EventLoopExecutor loop;
     private final KeyValue store;
 
     /**
@@ -51,15 +50,15 @@ public final class HistoryReader {
      */
     public record Result(List<HistoryEvent> events, long next, boolean stale) {}
 
-    HistoryReader(Vertx vertx, KeyValue store) {
-        this.vertx = vertx;
+    HistoryReader(EventLoopExecutor loop, KeyValue store) {
+        this.loop = loop;
         this.store = store;
     }
 
     /** Reads events. Without a quorum, it reads what one member has. */
     public Future<Result> read(Query query) {
         // An executor for each call, so that a long read does not delay others on the same event loop.
-        RangeReader reader = new RangeReader(new EventLoopExecutor(vertx), store);
+        RangeReader reader = new RangeReader(loop.onCallersLoop(), store);
         return new Read(reader, query, false).run().recover(unavailable -> new Read(reader, query, true).run());
     }
 

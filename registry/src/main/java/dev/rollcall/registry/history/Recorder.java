@@ -37,7 +37,7 @@ final class Recorder {
     /** Tells that there are no instances at a revision, where a history that does not exist yet can begin. */
     void withoutInstances(long revision) {
         emptyRevision = revision;
-        upToDate(System.currentTimeMillis());
+        upToDate(loop.currentTimeMillis());
     }
 
     private void upToDate(long timeMs) {
@@ -89,7 +89,7 @@ final class Recorder {
                     limits,
                     error -> ended(recorder, current, error));
             session = opened;
-            openedNanos = System.nanoTime();
+            openedNanos = loop.nanoTime();
             opened.open();
         });
     }
@@ -103,7 +103,7 @@ final class Recorder {
         if (ended != null) {
             upToDate(ended.upToDateMs());
         }
-        if (System.nanoTime() - openedNanos > TimeUnit.MILLISECONDS.toNanos(STABLE_SESSION_MS)) {
+        if (loop.nanoTime() - openedNanos > TimeUnit.MILLISECONDS.toNanos(STABLE_SESSION_MS)) {
             backoff.reset();
         }
         if (error == null) {

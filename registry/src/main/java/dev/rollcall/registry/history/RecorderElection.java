@@ -13,7 +13,7 @@ import dev.rollcall.registry.port.KeyValue.Watch;
 import dev.rollcall.registry.port.KeyValue.WatchHandler;
 import io.vertx.core.Future;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,7 +38,7 @@ final class RecorderElection {
     private final Delay delay;
     private final Listener listener;
     private final RenewedLease lease;
-    private final Backoff backoff = new Backoff(50, 5_000, ThreadLocalRandom.current());
+    private final Backoff backoff;
     private @Nullable Watch watch;
     private long generation;
     private long candidacyTimer = -1;
@@ -47,8 +47,8 @@ final class RecorderElection {
 
     /** Bounds of the random time before this agent tries to become the recorder. */
     record Delay(long minMs, long maxMs) {
-        long next() {
-            return ThreadLocalRandom.current().nextLong(minMs, maxMs + 1);
+        long next(RandomGenerator random) {
+            return random.nextLong(minMs, maxMs + 1);
         }
     }
 
@@ -62,6 +62,7 @@ final class RecorderElection {
 
     RecorderElection(EventLoopExecutor loop, KeyValue store, String agent, Delay delay, Listener listener) {
         this.loop = loop;
+        this.backoff = new Backoff(50, 5_000, loop.random());
         this.store = store;
         this.agent = agent;
         this.delay = delay;
@@ -135,7 +136,7 @@ final class RecorderElection {
         }
         loop.cancel(candidacyTimer);
         if (pair == null) {
-            candidacyTimer = loop.after(delay.next(), this::tryToWrite);
+            candidacyTimer = loop.after(delay.next(loop.random()), this::tryToWrite);
         }
     }
 

@@ -196,7 +196,7 @@ final class RecordingSession {
         Watch open = watch;
         watch = null;
         if (open != null) {
-            watchEndedMs = System.currentTimeMillis();
+            watchEndedMs = loop.currentTimeMillis();
             open.close();
         }
     }
@@ -236,7 +236,7 @@ final class RecordingSession {
     }
 
     private Pending enqueue(InstanceChange change, Position after) {
-        long nowMs = System.currentTimeMillis();
+        long nowMs = loop.currentTimeMillis();
         boolean late = change.revision() <= loaded.currentRevision() && nowMs - upToDateMs > LATE_MS;
         Pending pending = new Pending(change, nowMs, late, after);
         queue.add(pending);
@@ -294,7 +294,7 @@ final class RecordingSession {
     private void write(List<Op> events, Position after) {
         List<Op> writes = new ArrayList<>(events);
         retention
-                .removeExpired(System.currentTimeMillis(), MAX_DELETES)
+                .removeExpired(loop.currentTimeMillis(), MAX_DELETES)
                 .forEach(block -> writes.add(new Delete(block.key())));
         writes.add(new Put(Position.KEY, after.encode(), 0));
         List<Compare> unchanged = List.of(recorder, new Compare(Position.KEY, positionRevision));

@@ -12,7 +12,6 @@ import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +34,7 @@ final class CriticalTimer {
     private final KeyValue store;
     private final long minMs;
     private final Runnable onExpired;
-    private final Backoff backoff = new Backoff(1_000, 30_000, ThreadLocalRandom.current());
+    private final Backoff backoff;
     private String key = "";
     private @Nullable Duration limit;
     /** Start times in ms since the epoch: as stored, and as seen by this run. */
@@ -55,6 +54,7 @@ final class CriticalTimer {
      */
     CriticalTimer(EventLoopExecutor loop, KeyValue store, long minMs, Runnable onExpired) {
         this.loop = loop;
+        this.backoff = new Backoff(1_000, 30_000, loop.random());
         this.store = store;
         this.minMs = minMs;
         this.onExpired = onExpired;
@@ -75,7 +75,7 @@ final class CriticalTimer {
             stored = null;
         }
         if (newLimit != null && limit == null) {
-            seenSinceMs = System.currentTimeMillis();
+            seenSinceMs = loop.currentTimeMillis();
             sinceMs = seenSinceMs;
         }
         limit = newLimit;
@@ -108,7 +108,7 @@ final class CriticalTimer {
         Duration running = limit;
         if (running != null) {
             long dueMs = Math.max(sinceMs + running.toMillis(), seenSinceMs + minMs);
-            timer = loop.after(dueMs - System.currentTimeMillis(), () -> {
+            timer = loop.after(dueMs - loop.currentTimeMillis(), () -> {
                 if (!closed && limit != null) {
                     onExpired.run();
                 }

@@ -14,7 +14,6 @@ import dev.rollcall.registry.port.KeyValue.Watch;
 import dev.rollcall.registry.port.KeyValue.WatchHandler;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +28,7 @@ final class InstanceKeys {
     private final EventLoopExecutor loop;
     private final KeyValue store;
     private final Runnable onChange;
-    private final Backoff backoff = new Backoff(50, 3_000, ThreadLocalRandom.current());
+    private final Backoff backoff;
     private final List<TrackedKey> previousKeys = new ArrayList<>();
     private TrackedKey instance;
     private TrackedKey endpoint;
@@ -94,6 +93,7 @@ final class InstanceKeys {
 
     InstanceKeys(EventLoopExecutor loop, KeyValue store, String service, String id, Runnable onChange) {
         this.loop = loop;
+        this.backoff = new Backoff(50, 3_000, loop.random());
         this.store = store;
         this.onChange = onChange;
         this.instance = new TrackedKey(InstanceRecord.instanceKey(service, id));

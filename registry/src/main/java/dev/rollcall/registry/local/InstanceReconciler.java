@@ -17,7 +17,6 @@ import dev.rollcall.registry.port.KeyValueException;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,7 +40,7 @@ final class InstanceReconciler {
     private final Desired desired;
     private final InstanceKeys keys;
     private final RenewedLease lease;
-    private final Backoff backoff = new Backoff(50, 3_000, ThreadLocalRandom.current());
+    private final Backoff backoff;
     private AgentIdentity agent;
     private boolean epochAdjusted;
     private RegistrationState state = RegistrationState.WAITING;
@@ -79,6 +78,7 @@ final class InstanceReconciler {
 
     InstanceReconciler(EventLoopExecutor loop, KeyValue store, AgentIdentity agent, Desired desired) {
         this.loop = loop;
+        this.backoff = new Backoff(50, 3_000, loop.random());
         this.store = store;
         this.agent = agent;
         this.desired = desired;

@@ -20,6 +20,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,8 +61,20 @@ public final class LocalServices {
             AgentIdentity agent,
             EndpointTable table,
             LocalServicesOptions options) {
-        this.loop = new EventLoopExecutor(vertx);
-        this.probes = new Probes(loop, hosts);
+        this(new EventLoopExecutor(vertx), store, loop -> new Probes(loop, hosts), agent, table, options);
+    }
+
+    /** Uses the given loop and probes, for example those of a simulation. */
+    @API(status = API.Status.INTERNAL)
+    public LocalServices(
+            EventLoopExecutor loop,
+            KeyValue store,
+            Function<EventLoopExecutor, Probes> newProbes,
+            AgentIdentity agent,
+            EndpointTable table,
+            LocalServicesOptions options) {
+        this.loop = loop;
+        this.probes = newProbes.apply(loop);
         this.table = table;
         this.drainDelayMs = options.drainDelay().toMillis();
         this.registrations = new Registrations(
@@ -331,7 +345,7 @@ public final class LocalServices {
     }
 
     private Future<Void> awaitDrainDelay(List<DrainResult> drained) {
-        long nowNanos = System.nanoTime();
+        long nowNanos = loop.nanoTime();
         long elapsedMs = drained.stream()
                 .mapToLong(one -> TimeUnit.NANOSECONDS.toMillis(nowNanos - one.atNanos()))
                 .min()

@@ -27,6 +27,7 @@ import org.slf4j.LoggerFactory;
 final class Registration implements InstanceReconciler.Desired {
     private static final Logger LOG = LoggerFactory.getLogger(Registration.class);
 
+    private final EventLoopExecutor loop;
     private final HostAddresses addresses;
     private final boolean configured;
     private final HealthChecks checks;
@@ -60,6 +61,7 @@ final class Registration implements InstanceReconciler.Desired {
             ServiceDefinition declared,
             boolean configured,
             Consumer<Registration> onCriticalTooLong) {
+        this.loop = loop;
         this.addresses = addresses;
         this.declared = declared;
         this.configured = configured;
@@ -208,7 +210,7 @@ final class Registration implements InstanceReconciler.Desired {
         }
         // While another agent owns the id, the store has no record of this agent to drain.
         return reconciler.state() == RegistrationState.CONFLICT
-                ? Future.succeededFuture(new DrainResult(0, System.nanoTime()))
+                ? Future.succeededFuture(new DrainResult(0, loop.nanoTime()))
                 : promise.future();
     }
 
@@ -267,7 +269,7 @@ final class Registration implements InstanceReconciler.Desired {
     @Override
     public void registered(Instance instance, long revision) {
         if (drainPromise != null && instance.status() == Status.DRAINING) {
-            drainPromise.tryComplete(new DrainResult(revision, System.nanoTime()));
+            drainPromise.tryComplete(new DrainResult(revision, loop.nanoTime()));
         }
     }
 }

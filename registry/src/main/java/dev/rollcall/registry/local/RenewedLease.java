@@ -3,7 +3,6 @@ package dev.rollcall.registry.local;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.port.KeyValue;
 import io.vertx.core.Future;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,7 +51,7 @@ public final class RenewedLease {
     }
 
     long remainingSeconds() {
-        return isHeld() ? Math.max(0, TimeUnit.NANOSECONDS.toSeconds(deadlineNanos - System.nanoTime())) : 0;
+        return isHeld() ? Math.max(0, TimeUnit.NANOSECONDS.toSeconds(deadlineNanos - loop.nanoTime())) : 0;
     }
 
     /** Returns the TTL in the last request; the store may have granted a longer one. */
@@ -63,7 +62,7 @@ public final class RenewedLease {
     /** Requests a lease. */
     public Future<Void> grant(int ttlSeconds) {
         requestedSeconds = ttlSeconds;
-        long requestedNanos = System.nanoTime();
+        long requestedNanos = loop.nanoTime();
         return loop.withTimeout(CALL_TIMEOUT_MS, store.grant(ttlSeconds)).map(grant -> {
             id = grant.leaseId();
             grantedSeconds = grant.ttlSeconds();
@@ -103,7 +102,7 @@ public final class RenewedLease {
 
     private void scheduleRenewal(long delayMs) {
         // Jitter, so that agents that started together do not renew at the same time.
-        long jitterMs = ThreadLocalRandom.current().nextLong(delayMs / 8 + 1);
+        long jitterMs = loop.random().nextLong(delayMs / 8 + 1);
         timer = loop.after(delayMs - jitterMs, this::renew);
     }
 
@@ -112,7 +111,7 @@ public final class RenewedLease {
         if (renewed == 0) {
             return;
         }
-        long requestedNanos = System.nanoTime();
+        long requestedNanos = loop.nanoTime();
         long renewalIntervalMs = grantedSeconds * 1_000 / 3;
         loop.withTimeout(Math.min(CALL_TIMEOUT_MS, renewalIntervalMs), store.renew(renewed))
                 .onComplete(result -> {

@@ -142,8 +142,7 @@ final class SavedServicesFile {
         saving = true;
         long included = changes;
         SavedServices current = content.get();
-        loop.vertx()
-                .executeBlocking(() -> {
+        loop.blocking(() -> {
                     replace(current.encode());
                     return null;
                 })

@@ -1,11 +1,14 @@
 package dev.rollcall.registry.loop;
 
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import org.apiguardian.api.API;
 
 /**
  * Runs tasks on one Vert.x event loop. State that is only accessed from these tasks needs no lock. {@link #run} and
@@ -13,12 +16,48 @@ import java.util.function.Supplier;
  */
 public final class EventLoopExecutor {
     private final Vertx vertx;
-    private final Context context;
+    private final Scheduler scheduler;
 
     /** Uses the caller's event loop if there is one, otherwise a new one. */
     public EventLoopExecutor(Vertx vertx) {
+        this(vertx, new VertxScheduler(vertx));
+    }
+
+    /** Uses another thread, clock and randomness, for example those of a simulation. */
+    @API(status = API.Status.INTERNAL)
+    public EventLoopExecutor(Vertx vertx, Scheduler scheduler) {
         this.vertx = vertx;
-        this.context = vertx.getOrCreateContext();
+        this.scheduler = scheduler;
+    }
+
+    /** Returns the monotonic time. Thread-safe. */
+    public long nanoTime() {
+        return scheduler.nanoTime();
+    }
+
+    /** Returns the wall-clock time in milliseconds since 1970. Thread-safe. */
+    public long currentTimeMillis() {
+        return scheduler.currentTimeMillis();
+    }
+
+    /** Returns the source of jitter. Thread-safe. */
+    public RandomGenerator random() {
+        return scheduler.random();
+    }
+
+    /** Returns an executor for the context of the calling thread. Thread-safe. */
+    public Executor caller() {
+        return scheduler.caller();
+    }
+
+    /** Returns an executor with the same clock that runs tasks on the caller's event loop. Thread-safe. */
+    public EventLoopExecutor onCallersLoop() {
+        return scheduler instanceof VertxScheduler ? new EventLoopExecutor(vertx) : this;
+    }
+
+    /** Runs a task that may block on a worker. The future may complete on any thread. */
+    public <T> Future<T> blocking(Callable<T> task) {
+        return scheduler.blocking(task);
     }
 
     public Vertx vertx() {
@@ -27,7 +66,7 @@ public final class EventLoopExecutor {
 
     /** Runs a task on the loop, after all tasks submitted before. */
     public void run(Runnable task) {
-        context.runOnContext(ignored -> task.run());
+        scheduler.run(task);
     }
 
     /**
@@ -36,8 +75,8 @@ public final class EventLoopExecutor {
      */
     public <T> Future<T> call(Supplier<Future<T>> task) {
         Promise<T> promise = Promise.promise();
-        Context caller = vertx.getOrCreateContext();
-        run(() -> callSafely(task).onComplete(result -> caller.runOnContext(ignored -> promise.handle(result))));
+        Executor caller = caller();
+        run(() -> callSafely(task).onComplete(result -> caller.execute(() -> promise.handle(result))));
         return promise.future();
     }
 
@@ -51,11 +90,11 @@ public final class EventLoopExecutor {
 
     /** Runs a task on the loop after a delay. Returns the timer id for {@link #cancel}. */
     public long after(long delayMs, Runnable task) {
-        return vertx.setTimer(Math.max(1, delayMs), ignored -> run(task));
+        return scheduler.after(Math.max(1, delayMs), task);
     }
 
     public void cancel(long timerId) {
-        vertx.cancelTimer(timerId);
+        scheduler.cancel(timerId);
     }
 
     /**
@@ -65,11 +104,10 @@ public final class EventLoopExecutor {
      */
     public <T> Future<T> withTimeout(long timeoutMs, Future<T> future) {
         Promise<T> promise = Promise.promise();
-        long timer = vertx.setTimer(
-                timeoutMs,
-                ignored -> run(() -> promise.tryFail(new TimeoutException("no response within " + timeoutMs + " ms"))));
+        long timer = after(
+                timeoutMs, () -> promise.tryFail(new TimeoutException("no response within " + timeoutMs + " ms")));
         future.onComplete(result -> run(() -> {
-            vertx.cancelTimer(timer);
+            scheduler.cancel(timer);
             if (result.succeeded()) {
                 promise.tryComplete(result.result());
             } else {

@@ -1,6 +1,7 @@
 package dev.rollcall.registry.table;
 
 import dev.rollcall.registry.check.CheckResult.Outcome;
+import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;
@@ -8,7 +9,6 @@ import dev.rollcall.registry.port.HostLookup;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Listing;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -19,6 +19,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,19 +70,31 @@ public final class EndpointTable {
      * @param hosts resolves the host names of suspects
      */
     public static EndpointTable withProtection(Vertx vertx, KeyValue store, HostLookup hosts) {
-        return new EndpointTable(new EventLoopExecutor(vertx), store, hosts, SuspectProbes.INTERVAL_MS);
+        return new EndpointTable(
+                new EventLoopExecutor(vertx), store, loop -> new Probes(loop, hosts), SuspectProbes.INTERVAL_MS);
+    }
+
+    /** Creates a protected table with the given loop and probes, for example those of a simulation. */
+    @API(status = API.Status.INTERNAL)
+    public static EndpointTable withProtection(
+            EventLoopExecutor loop, KeyValue store, Function<EventLoopExecutor, Probes> newProbes) {
+        return new EndpointTable(loop, store, newProbes, SuspectProbes.INTERVAL_MS);
     }
 
     /**
-     * @param hosts null for a table without protection
+     * @param newProbes null for a table without protection
      * @param probeIntervalMs time between two probes of a suspect
      */
-    EndpointTable(EventLoopExecutor loop, KeyValue store, @Nullable HostLookup hosts, long probeIntervalMs) {
+    EndpointTable(
+            EventLoopExecutor loop,
+            KeyValue store,
+            @Nullable Function<EventLoopExecutor, Probes> newProbes,
+            long probeIntervalMs) {
         this.loop = loop;
         this.store = store;
-        this.protection = new MassLossProtection(hosts == null ? 0 : MassLossProtection.MAX_LOSSES);
-        this.model = new TableModel(protection, EndpointTable::nowMs);
-        this.probes = hosts == null ? null : new SuspectProbes(loop, hosts, probeIntervalMs, new Suspects());
+        this.protection = new MassLossProtection(newProbes == null ? 0 : MassLossProtection.MAX_LOSSES);
+        this.model = new TableModel(protection, this::nowMs);
+        this.probes = newProbes == null ? null : new SuspectProbes(loop, newProbes, probeIntervalMs, new Suspects());
         this.topics = new UpdateNotifier(loop, name -> model.snapshot().service(name));
         this.feed = new TableWatcher(loop, store, new TableWatcher.Sink() {
             @Override
@@ -165,8 +179,7 @@ public final class EndpointTable {
      * @param listener called on the caller's context
      */
     public Subscription subscribe(String service, EndpointListener listener) {
-        Context context = loop.vertx().getOrCreateContext();
-        Subscriber subscriber = new Subscriber(context, listener);
+        Subscriber subscriber = new Subscriber(loop.caller(), listener);
         loop.run(() -> {
             topics.add(service, subscriber);
             if (ready.future().succeeded()) {
@@ -257,8 +270,8 @@ public final class EndpointTable {
         }
     }
 
-    static long nowMs() {
-        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+    private long nowMs() {
+        return TimeUnit.NANOSECONDS.toMillis(loop.nanoTime());
     }
 
     private final class Suspects implements SuspectProbes.Suspects {

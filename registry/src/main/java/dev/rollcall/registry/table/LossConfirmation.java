@@ -24,8 +24,11 @@ final class LossConfirmation {
 
     /** Writes the key and returns its revision. */
     static Future<Long> write(EventLoopExecutor loop, KeyValue store, String service) {
-        String value =
-                new JsonObject().put("lossConfirmed", Instant.now().toString()).encode();
+        String value = new JsonObject()
+                .put(
+                        "lossConfirmed",
+                        Instant.ofEpochMilli(loop.currentTimeMillis()).toString())
+                .encode();
         return loop.withTimeout(CALL_TIMEOUT_MS, store.grant(LEASE_SECONDS)).compose(lease -> {
             Put write = new Put(InstanceRecord.INSTANCES + service, value, lease.leaseId());
             return loop.withTimeout(CALL_TIMEOUT_MS, store.txn(List.of(), List.of(write), List.of()))

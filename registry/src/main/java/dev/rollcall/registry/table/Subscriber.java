@@ -1,6 +1,6 @@
 package dev.rollcall.registry.table;
 
-import io.vertx.core.Context;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -9,14 +9,14 @@ import org.jspecify.annotations.Nullable;
  * so a slow context uses no additional memory.
  */
 final class Subscriber {
-    private final Context context;
+    private final Executor context;
     private final EndpointListener listener;
     private final AtomicReference<@Nullable Delivery> pending = new AtomicReference<>();
     private volatile boolean closed;
 
     private record Delivery(ServiceView view, boolean reset) {}
 
-    Subscriber(Context context, EndpointListener listener) {
+    Subscriber(Executor context, EndpointListener listener) {
         this.context = context;
         this.listener = listener;
     }
@@ -25,7 +25,7 @@ final class Subscriber {
         Delivery undelivered =
                 pending.getAndUpdate(before -> new Delivery(view, reset || (before != null && before.reset())));
         if (undelivered == null) {
-            context.runOnContext(ignored -> deliver());
+            context.execute(() -> deliver());
         }
     }
 

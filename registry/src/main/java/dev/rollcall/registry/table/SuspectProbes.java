@@ -7,10 +7,10 @@ import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.port.HostLookup;
 import java.util.Comparator;
 import java.util.PriorityQueue;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +24,7 @@ final class SuspectProbes {
     private static final long TICK_MS = 100;
 
     private final EventLoopExecutor loop;
-    private final HostLookup hosts;
+    private final Function<EventLoopExecutor, Probes> newProbes;
     private final long intervalMs;
     private final Suspects suspects;
     private final PriorityQueue<Target> queue = new PriorityQueue<>(Comparator.comparingLong(Target::dueMs));
@@ -48,9 +48,10 @@ final class SuspectProbes {
         void probed(Instance suspect, Outcome outcome);
     }
 
-    SuspectProbes(EventLoopExecutor loop, HostLookup hosts, long intervalMs, Suspects suspects) {
+    SuspectProbes(
+            EventLoopExecutor loop, Function<EventLoopExecutor, Probes> newProbes, long intervalMs, Suspects suspects) {
         this.loop = loop;
-        this.hosts = hosts;
+        this.newProbes = newProbes;
         this.intervalMs = intervalMs;
         this.suspects = suspects;
     }
@@ -60,8 +61,7 @@ final class SuspectProbes {
         if (suspect.port() == 0) {
             return;
         }
-        queue.add(new Target(
-                suspect, EndpointTable.nowMs() + ThreadLocalRandom.current().nextLong(intervalMs)));
+        queue.add(new Target(suspect, nowMs() + loop.random().nextLong(intervalMs)));
         tickLater();
     }
 
@@ -85,7 +85,7 @@ final class SuspectProbes {
     }
 
     private void startDueProbes() {
-        long nowMs = EndpointTable.nowMs();
+        long nowMs = nowMs();
         while (running < MAX_RUNNING && !queue.isEmpty() && queue.element().dueMs() <= nowMs) {
             Instance suspect = queue.remove().instance();
             if (!suspects.isSuspect(suspect)) {
@@ -116,14 +116,18 @@ final class SuspectProbes {
     private Probe probe(HostPort target) {
         Probes open = probes;
         if (open == null) {
-            open = new Probes(loop, hosts);
+            open = newProbes.apply(loop);
             probes = open;
         }
         return open.of(CheckDefinition.tcp(target.toString()).build());
     }
 
+    private long nowMs() {
+        return TimeUnit.NANOSECONDS.toMillis(loop.nanoTime());
+    }
+
     private Target next(Instance suspect) {
-        long jitterMs = ThreadLocalRandom.current().nextLong(intervalMs / 5);
-        return new Target(suspect, EndpointTable.nowMs() + intervalMs - jitterMs);
+        long jitterMs = loop.random().nextLong(intervalMs / 5);
+        return new Target(suspect, nowMs() + intervalMs - jitterMs);
     }
 }

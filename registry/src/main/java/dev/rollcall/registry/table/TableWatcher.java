@@ -13,7 +13,6 @@ import dev.rollcall.registry.port.KeyValue.WatchHandler;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,14 +44,14 @@ final class TableWatcher {
     private final EventLoopExecutor loop;
     private final KeyValue store;
     private final Sink sink;
-    private final Backoff backoff = new Backoff(INITIAL_BACKOFF_MS, MAX_BACKOFF_MS, ThreadLocalRandom.current());
+    private final Backoff backoff;
     private @Nullable Watch watch;
     private long watchNumber;
     private long watchOpenedNanos;
     private long seenRevision;
     private boolean closed;
     private volatile boolean confirmed;
-    private volatile long currentAtNanos = System.nanoTime();
+    private volatile long currentAtNanos;
     private volatile @Nullable String failure;
 
     /** Receives lists and changes, on the loop. */
@@ -76,6 +75,8 @@ final class TableWatcher {
 
     TableWatcher(EventLoopExecutor loop, KeyValue store, Sink sink) {
         this.loop = loop;
+        this.currentAtNanos = loop.nanoTime();
+        this.backoff = new Backoff(INITIAL_BACKOFF_MS, MAX_BACKOFF_MS, loop.random());
         this.store = store;
         this.sink = sink;
     }
@@ -87,7 +88,7 @@ final class TableWatcher {
 
     /** Returns the milliseconds since the table was last known to be current. Thread-safe. */
     long ageMs() {
-        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - currentAtNanos);
+        return TimeUnit.NANOSECONDS.toMillis(loop.nanoTime() - currentAtNanos);
     }
 
     /** Returns the error of the last query to the store; null if it succeeded. Thread-safe. */
@@ -157,7 +158,7 @@ final class TableWatcher {
         boolean first = seenRevision == 0;
         Set<String> changed = revision > seenRevision ? sink.replace(stale.listing(), false) : Set.of();
         seenRevision = revision;
-        long asOfNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(stale.ageMs());
+        long asOfNanos = loop.nanoTime() - TimeUnit.MILLISECONDS.toNanos(stale.ageMs());
         if (first || asOfNanos - currentAtNanos > 0) {
             currentAtNanos = asOfNanos;
         }
@@ -167,7 +168,7 @@ final class TableWatcher {
     private void openWatch() {
         endWatch();
         long number = ++watchNumber;
-        watchOpenedNanos = System.nanoTime();
+        watchOpenedNanos = loop.nanoTime();
         watch = store.watch(InstanceRecord.INSTANCES, seenRevision + 1, new WatchHandler() {
             @Override
             public void changes(long revision, List<Change> changes) {
@@ -204,7 +205,7 @@ final class TableWatcher {
     private void watchLost(Throwable cause) {
         endWatch();
         // A store that accepts a watch and closes it soon after has not recovered, even if other calls succeed.
-        if (System.nanoTime() - watchOpenedNanos > TimeUnit.MILLISECONDS.toNanos(STABLE_WATCH_MS)) {
+        if (loop.nanoTime() - watchOpenedNanos > TimeUnit.MILLISECONDS.toNanos(STABLE_WATCH_MS)) {
             backoff.reset();
         }
         retry("watch", cause, this::resumeWatch);
@@ -287,7 +288,7 @@ final class TableWatcher {
     }
 
     private void markCurrent() {
-        currentAtNanos = System.nanoTime();
+        currentAtNanos = loop.nanoTime();
         failure = null;
     }
 }

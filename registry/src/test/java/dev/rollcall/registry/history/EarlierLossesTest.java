@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 class EarlierLossesTest {
     private final Vertx vertx = Vertx.vertx();
     private final InMemoryKeyValue store = new InMemoryKeyValue(vertx);
-    private final HistoryReader reader = new HistoryReader(vertx, store);
+    private final HistoryReader reader = new HistoryReader(new EventLoopExecutor(vertx), store);
     private final List<Long> leases = new ArrayList<>();
 
     @AfterEach
@@ -40,7 +40,8 @@ class EarlierLossesTest {
         register("reduced", Status.PASSING, "a", "b", "c");
         register("single", Status.PASSING, "a");
         EndpointTable running = table();
-        new History(vertx, store, "a", new Delay(0, 5), new Limits(1_000, 60_000), () -> 0).start();
+        new History(new EventLoopExecutor(vertx), store, "a", new Delay(0, 5), new Limits(1_000, 60_000), () -> 0)
+                .start();
         awaitEvents(13);
         leases.forEach(store::expire);
         register("reduced", Status.PASSING, "d");

@@ -44,7 +44,7 @@ class HistoryTest {
 
     private final Vertx vertx = Vertx.vertx();
     private final InMemoryKeyValue store = new InMemoryKeyValue(vertx);
-    private final HistoryReader reader = new HistoryReader(vertx, store);
+    private final HistoryReader reader = new HistoryReader(new EventLoopExecutor(vertx), store);
     private final List<History> agents = new ArrayList<>();
 
     @AfterEach
@@ -91,7 +91,12 @@ class HistoryTest {
     @Test
     void writesNothingWithoutInstancesAndWhenNothingHappens() {
         History idle = new History(
-                vertx, store, "idle", new Delay(0, 1), new Limits(100, CHECK_MS), () -> store.revision() > 1 ? 0 : 1);
+                new EventLoopExecutor(vertx),
+                store,
+                "idle",
+                new Delay(0, 1),
+                new Limits(100, CHECK_MS),
+                () -> store.revision() > 1 ? 0 : 1);
         idle.start();
         pause(50);
         assertEquals(1, store.revision());
@@ -305,7 +310,8 @@ class HistoryTest {
     }
 
     private History start(String name, int queue, LongSupplier emptyRevision) {
-        History agent = new History(vertx, store, name, new Delay(0, 5), new Limits(queue, CHECK_MS), emptyRevision);
+        History agent = new History(
+                new EventLoopExecutor(vertx), store, name, new Delay(0, 5), new Limits(queue, CHECK_MS), emptyRevision);
         agents.add(agent);
         agent.start();
         if (agents.size() == 1) {

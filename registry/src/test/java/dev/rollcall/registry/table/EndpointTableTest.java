@@ -162,7 +162,7 @@ class EndpointTableTest {
     void slowSubscriberGetsOnlyLatestView() {
         startWith("a");
         Context busy = vertx.getOrCreateContext();
-        Subscriber subscriber = new Subscriber(busy, this::notify);
+        Subscriber subscriber = new Subscriber(task -> busy.runOnContext(ignored -> task.run()), this::notify);
         busy.runOnContext(ignored -> {
             for (int i = 1; i <= 3; i++) {
                 subscriber.offer(ServiceView.of("orders", i, List.of()), i == 2);

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.Records;
@@ -43,7 +44,8 @@ class ProtectedTableTest {
             probeCount.incrementAndGet();
             return new VertxHosts().resolve(host, port);
         };
-        return new EndpointTable(new EventLoopExecutor(vertx), store, hosts, PROBE_INTERVAL_MS);
+        return new EndpointTable(
+                new EventLoopExecutor(vertx), store, loop -> new Probes(loop, hosts), PROBE_INTERVAL_MS);
     }
 
     /** Counts suspects without a lookup of their service. */
