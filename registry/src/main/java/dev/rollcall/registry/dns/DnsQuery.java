@@ -9,6 +9,8 @@ import io.netty.handler.codec.dns.DnsResponseCode;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +43,7 @@ public record DnsQuery(
     private static final int CLASS_IN = 1;
     private static final int CLASS_ANY = 255;
     private static final int POINTER = 0xC0;
+    private static final Pattern ESCAPE = Pattern.compile("\\\\(\\d{3})");
     private static final byte[] NO_QUESTION = {};
     private static final DnsRecordType NO_TYPE = DnsRecordType.valueOf(0);
 
@@ -72,36 +75,56 @@ public record DnsQuery(
         int start = message.readerIndex();
         String name = questions == 1 ? readName(message) : null;
         if (name == null || message.readableBytes() < 4) {
-            return new DnsQuery(id, flags, unreadable, NO_QUESTION, "", NO_TYPE, null);
+            Edns edns = skipQuestions(message.readerIndex(start), questions)
+                    ? readRecords(message, records, additional).edns()
+                    : null;
+            return new DnsQuery(id, flags, unreadable, NO_QUESTION, "", NO_TYPE, edns);
         }
         DnsRecordType type = DnsRecordType.valueOf(message.readUnsignedShort());
         int dnsClass = message.readUnsignedShort();
         byte[] question = new byte[message.readerIndex() - start];
         message.getBytes(start, question);
-        DnsResponseCode code = query ? DnsResponseCode.NOERROR : DnsResponseCode.NOTIMP;
+        Records rest = readRecords(message, records, additional);
+        DnsResponseCode code = query && rest.valid() ? validate(type, dnsClass, rest.edns()) : unreadable;
+        return new DnsQuery(id, flags, code, question, name, type, rest.edns());
+    }
+
+    /** The records after the question. An invalid OPT record counts too: the response needs one (RFC 6891, section 7). */
+    private record Records(boolean valid, @Nullable Edns edns) {}
+
+    /** @param records number of records before the additional section */
+    private static Records readRecords(ByteBuf message, int records, int additional) {
         @Nullable Edns edns = null;
-        for (int i = 0; i < records + additional; i++) {
+        boolean valid = true;
+        for (int i = 0; valid && i < records + additional; i++) {
             boolean root = message.isReadable() && message.getByte(message.readerIndex()) == 0;
             if (!skipName(message) || message.readableBytes() < 10) {
-                return new DnsQuery(id, flags, unreadable, question, name, type, edns);
+                valid = false;
+                break;
             }
             int recordType = message.readUnsignedShort();
             int udpBytes = message.readUnsignedShort();
             int extended = message.readInt();
             int length = message.readUnsignedShort();
-            boolean opt = recordType == DnsRecordType.OPT.intValue();
-            if (message.readableBytes() < length || (opt && (!root || edns != null || i < records))) {
-                return new DnsQuery(id, flags, unreadable, question, name, type, edns);
-            }
-            message.skipBytes(length);
-            if (opt) {
+            valid = message.readableBytes() >= length;
+            message.skipBytes(valid ? length : 0);
+            if (recordType == DnsRecordType.OPT.intValue()) {
+                valid &= root && edns == null && i >= records;
                 edns = new Edns(udpBytes, (extended >> 16) & 0xFF, (extended & 0x8000) != 0);
             }
         }
-        if (query) {
-            code = validate(type, dnsClass, edns);
+        return new Records(valid, edns);
+    }
+
+    /** Returns false if a question is malformed. */
+    private static boolean skipQuestions(ByteBuf message, int questions) {
+        for (int i = 0; i < questions; i++) {
+            if (!skipName(message) || message.readableBytes() < 4) {
+                return false;
+            }
+            message.skipBytes(4);
         }
-        return new DnsQuery(id, flags, code, question, name, type, edns);
+        return true;
     }
 
     private static DnsResponseCode validate(DnsRecordType type, int dnsClass, @Nullable Edns edns) {
@@ -172,6 +195,16 @@ public record DnsQuery(
         return name.toString();
     }
 
+    /** Returns the text of a label of a parsed query: its {@code \ddd} escapes are UTF-8. */
+    static String unescaped(String label) {
+        if (label.indexOf('\\') < 0) {
+            return label;
+        }
+        String bytes = ESCAPE.matcher(label)
+                .replaceAll(escape -> Matcher.quoteReplacement(Character.toString(Integer.parseInt(escape.group(1)))));
+        return new String(bytes.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
+    }
+
     private static void append(StringBuilder name, int character) {
         if (character >= 'A' && character <= 'Z') {
             name.append((char) (character + 'a' - 'A'));
@@ -192,8 +225,8 @@ public record DnsQuery(
         int questions = response.skipBytes(4).readUnsignedShort();
         int answers = response.readUnsignedShort();
         response.skipBytes(4);
-        for (int i = 0; i < questions && skipName(response) && response.readableBytes() >= 4; i++) {
-            response.skipBytes(4);
+        if (!skipQuestions(response, questions)) {
+            return found;
         }
         for (int i = 0; i < answers && skipName(response) && response.readableBytes() >= 10; i++) {
             boolean wanted = response.readUnsignedShort() == type.intValue();

@@ -27,6 +27,7 @@ public record DnsRecord(
     private static final int MAX_STRING_BYTES = 255;
     private static final int MAX_LABEL = 63;
     private static final int MAX_NAME = 254;
+    private static final int MAX_WEIGHT = 0xFFFF;
 
     /**
      * Creates a record from its data in the presentation format of zone files.
@@ -92,13 +93,14 @@ public record DnsRecord(
         return raw.type();
     }
 
-    /**
-     * Returns an A or AAAA record for an IP address or localhost (always 127.0.0.1; RFC 6761, section 6.3); null for
-     * any other host name.
-     */
+    /** Parses an IP address or localhost (always 127.0.0.1; RFC 6761, section 6.3); null for any other host name. */
+    static byte @Nullable [] addressBytes(String host) {
+        return NetUtil.createByteArrayFromIpAddressString(host.equalsIgnoreCase("localhost") ? "127.0.0.1" : host);
+    }
+
+    /** Returns an A or AAAA record; null if the host has no {@link #addressBytes}. */
     static @Nullable DnsRecord address(String name, int ttlSeconds, String host) {
-        String literal = host.equalsIgnoreCase("localhost") ? "127.0.0.1" : host;
-        byte[] address = NetUtil.createByteArrayFromIpAddressString(literal);
+        byte[] address = addressBytes(host);
         if (address == null) {
             return null;
         }
@@ -119,8 +121,9 @@ public record DnsRecord(
     static DnsRecord service(
             String name, int ttlSeconds, int weight, int port, String target, @Nullable DnsRecord address) {
         // All instances have the same priority; clients distribute load by weight.
-        ByteBuf content = Unpooled.buffer().writeShort(0).writeShort(weight).writeShort(port);
-        String data = "0 " + weight + " " + port + " " + target;
+        int share = Math.max(0, Math.min(MAX_WEIGHT, weight));
+        ByteBuf content = Unpooled.buffer().writeShort(0).writeShort(share).writeShort(port);
+        String data = "0 " + share + " " + port + " " + target;
         return of(name, DnsRecordType.SRV, ttlSeconds, data, writeName(target, content), address);
     }
 

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * only on the snapshot and the question; cached data only saves time.
  *
  * <p>Names resolve only to endpoints that may receive traffic. A name without such endpoints exists but has no records.
- * Names in {@code service.<datacenter>.<domain>} are accepted for compatibility with Consul; the datacenter is ignored.
+ * So does every name that has names below it (RFC 8020). Names in {@code service.<datacenter>.<domain>} are accepted for
+ * compatibility with Consul, with any datacenter.
  */
 public final class DnsZone {
     /** Default domain. */
@@ -26,7 +28,6 @@ public final class DnsZone {
     public static final int MAX_DOMAIN_LENGTH = 100;
 
     private static final String SERVICE = "service";
-    private static final String ZONE = "zone";
     private static final int MAX_CACHED_SERVICES = 10_000;
     private static final int MAX_ALIASES = 8;
 
@@ -35,7 +36,9 @@ public final class DnsZone {
     private final EndpointGroup noEndpoints;
     private final Map<String, ServiceNames> cachedNames = new ConcurrentHashMap<>();
     private final ReverseNames reverseNames = new ReverseNames();
+    private final TagLabels tagLabels = new TagLabels();
     private volatile List<String> serverAddresses = List.of();
+    private volatile Consumer<String> datacenterListener = datacenter -> {};
 
     /**
      * A DNS question.
@@ -55,6 +58,14 @@ public final class DnsZone {
     /** Sets the IP addresses of this name server, which its NS record refers to. Thread-safe. */
     public void setServerAddresses(List<String> addresses) {
         serverAddresses = List.copyOf(addresses);
+    }
+
+    /**
+     * Sets the listener that gets the datacenter of each question that has one and is answered with records. It is called
+     * on any thread and must not block.
+     */
+    public void setDatacenterListener(Consumer<String> listener) {
+        datacenterListener = listener;
     }
 
     /** Whether a name belongs to this domain. */
@@ -128,12 +139,19 @@ public final class DnsZone {
         }
         List<String> labels =
                 List.of(name.substring(0, name.length() - domain.length() - 1).split("\\.", -1));
-        int serviceLabel = serviceLabel(labels);
-        EndpointGroup group = serviceLabel < 0 ? null : group(question.snapshot(), labels.subList(0, serviceLabel));
-        return group == null
-                ? new DnsAnswer(
-                        DnsResponseCode.NXDOMAIN, name, question.type(), List.of(), 0, authority(question, domain))
-                : existing(question, domain, group.records(question.type(), question.ttlSeconds()));
+        int datacenter = datacenterAt(labels);
+        EndpointGroup group = group(question.snapshot(), labels.subList(0, datacenter));
+        // Any single label may be a datacenter.
+        if (group == null && labels.size() > 1) {
+            return new DnsAnswer(
+                    DnsResponseCode.NXDOMAIN, name, question.type(), List.of(), 0, authority(question, domain));
+        }
+        List<DnsRecord> records =
+                group == null ? List.of() : group.records(question.type(), question.ttlSeconds(), question.rotation());
+        if (datacenter < labels.size() && !records.isEmpty()) {
+            datacenterListener.accept(labels.get(datacenter));
+        }
+        return existing(question, domain, records);
     }
 
     private List<DnsRecord> apexRecords(Question question) {
@@ -149,83 +167,71 @@ public final class DnsZone {
         return List.of();
     }
 
-    /** Returns the index of the label {@code service}, which may be followed by a datacenter; -1 if it is missing. */
-    private static int serviceLabel(List<String> labels) {
+    /** Returns the index of the final {@code <datacenter>} or {@code <datacenter>.dc}; the size if there is none. */
+    private static int datacenterAt(List<String> labels) {
         int last = labels.size() - 1;
-        if (labels.get(last).equals(SERVICE)) {
-            return last;
+        boolean afterService = last > 0 && labels.get(last - 1).equals(SERVICE);
+        if (labels.get(last).equals(SERVICE) || (labels.get(last).startsWith("_") && !afterService)) {
+            return labels.size();
         }
-        if (last >= 1 && labels.get(last - 1).equals(SERVICE)) {
-            return last - 1;
-        }
-        return last >= 2
-                        && labels.get(last).equals("dc")
-                        && labels.get(last - 2).equals(SERVICE)
-                ? last - 2
-                : -1;
+        boolean afterProtocol = last > 0 && labels.get(last - 1).startsWith("_");
+        return last > 0 && labels.get(last).equals("dc") && !afterService && !afterProtocol ? last - 1 : last;
     }
 
-    /** Returns the endpoints for the labels before {@code service}; null if the name does not exist. */
+    /** Returns the endpoints for the labels before the datacenter; null if the name does not exist. */
     private @Nullable EndpointGroup group(TableSnapshot snapshot, List<String> labels) {
-        if (labels.isEmpty()) {
+        int last = labels.size() - 1;
+        if (last < 0) {
             return noEndpoints;
         }
-        int last = labels.size() - 1;
-        String name = labels.get(last);
-        if (name.startsWith("_")) {
+        if (!labels.get(last).equals(SERVICE)) {
+            // As in Consul, the form of RFC 2782 does not need the label "service".
             return protocolEndpoints(snapshot, labels);
         }
-        ServiceNames service = serviceNames(snapshot, name);
-        if (service == null || last == 0) {
-            return service == null ? null : service.all();
+        if (last == 0) {
+            return noEndpoints;
         }
-        return filteredEndpoints(service, labels.subList(0, last));
+        String name = labels.get(last - 1);
+        EndpointGroup byProtocol = name.startsWith("_") ? protocolEndpoints(snapshot, labels.subList(0, last)) : null;
+        if (byProtocol != null && byProtocol != noEndpoints) {
+            return byProtocol;
+        }
+        ServiceNames service = serviceNames(snapshot, name);
+        return service == null ? byProtocol : service.below(labels.subList(0, last - 1));
     }
 
     /** Resolves {@code _orders._tcp} (RFC 2782). Any other protocol is a tag, as in Consul. */
     private @Nullable EndpointGroup protocolEndpoints(TableSnapshot snapshot, List<String> labels) {
-        boolean tcp = labels.get(labels.size() - 1).equals("_tcp");
-        if (labels.size() == 1) {
-            return tcp ? noEndpoints : null;
-        }
-        if (labels.size() > 2 || !labels.get(0).startsWith("_")) {
+        String protocol = labels.get(labels.size() - 1);
+        if (labels.size() > 2 || !protocol.startsWith("_") || !labels.get(0).startsWith("_")) {
             return null;
+        }
+        boolean tcp = protocol.equals("_tcp");
+        if (labels.size() == 1) {
+            return tcp || tagLabels.contains(snapshot, protocol.substring(1)) ? noEndpoints : null;
         }
         ServiceNames service = serviceNames(snapshot, labels.get(0).substring(1));
         if (service == null) {
             return null;
         }
-        return tcp ? service.all() : service.tag(labels.get(1).substring(1));
+        return tcp ? service.below(List.of()) : service.tag(protocol.substring(1));
     }
 
-    private @Nullable EndpointGroup filteredEndpoints(ServiceNames service, List<String> labels) {
-        int last = labels.size() - 1;
-        if (last > 0 && labels.get(last).equals(ZONE)) {
-            return service.zone(String.join(".", labels.subList(0, last)));
-        }
-        // An IP address within an instance id may be written with dots.
-        EndpointGroup instance = service.instance(String.join("-", labels));
-        if (instance != null) {
-            return instance;
-        }
-        String tag = String.join(".", labels);
-        EndpointGroup tagged = service.tag(tag);
-        return tagged == null && tag.equals(ZONE) ? noEndpoints : tagged;
-    }
-
-    private @Nullable ServiceNames serviceNames(TableSnapshot snapshot, String name) {
-        ServiceView view = snapshot.service(name);
+    /** @param label name of a service, or the name that a Consul client has registered it with */
+    private @Nullable ServiceNames serviceNames(TableSnapshot snapshot, String label) {
+        ServiceNames names = cachedNames.get(label);
+        ServiceView view =
+                snapshot.service(names == null ? DerivedLabel.of(DnsQuery.unescaped(label)) : names.service());
         if (view.instances().isEmpty()) {
-            cachedNames.remove(name);
+            cachedNames.remove(label);
             return null;
         }
-        ServiceNames names = cachedNames.get(name);
         if (names == null || !names.isOf(view)) {
             if (cachedNames.size() >= MAX_CACHED_SERVICES) {
                 cachedNames.clear();
             }
             names = new ServiceNames(view, serviceSuffix);
-            cachedNames.put(name, names);
+            cachedNames.put(label, names);
         }
         return names;
     }
@@ -257,7 +263,7 @@ public final class DnsZone {
 
     /** Returns the answer for an existing name, which may have no records of the requested type. */
     private DnsAnswer existing(Question question, String zone, List<DnsRecord> records) {
-        List<DnsRecord> answers = question.type().equals(DnsRecordType.ANY)
+        List<DnsRecord> answers = question.type().equals(DnsRecordType.ANY) && records.isEmpty()
                 ? List.of(DnsRecord.any(domain, question.ttlSeconds()))
                 : records;
         return new DnsAnswer(

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 final class EndpointGroup {
     private final List<Instance> endpoints;
     private final String serviceSuffix;
-    private volatile Prepared prepared = new Prepared(-1, Map.of());
+    private volatile Prepared prepared = new Prepared(-1, List.of(), Map.of());
 
-    private record Prepared(int ttlSeconds, Map<DnsRecordType, List<DnsRecord>> records) {}
+    private record Prepared(int ttlSeconds, List<DnsRecord> aliases, Map<DnsRecordType, List<DnsRecord>> records) {}
 
     /** @param serviceSuffix suffix of service names, for example {@code service.rollcall.} */
     EndpointGroup(List<Instance> endpoints, String serviceSuffix) {
@@ -22,21 +22,27 @@ final class EndpointGroup {
         this.serviceSuffix = serviceSuffix;
     }
 
-    List<DnsRecord> records(DnsRecordType type, int ttlSeconds) {
-        boolean served = type.equals(DnsRecordType.A)
-                || type.equals(DnsRecordType.AAAA)
-                || type.equals(DnsRecordType.CNAME)
-                || type.equals(DnsRecordType.SRV)
-                || type.equals(DnsRecordType.TXT);
-        if (!served) {
-            return List.of();
-        }
+    /**
+     * Returns the records of a type. If all endpoints have host names, returns a CNAME instead, which excludes other
+     * records (RFC 1034, section 3.6.2). SRV records stay, as in Consul, because only they have the ports.
+     *
+     * @param rotation selects the target of the CNAME, because a name can have only one
+     */
+    List<DnsRecord> records(DnsRecordType type, int ttlSeconds, int rotation) {
         Prepared known = prepared;
         if (known.ttlSeconds() != ttlSeconds) {
-            known = new Prepared(ttlSeconds, new ConcurrentHashMap<>());
+            known = new Prepared(ttlSeconds, aliases(ttlSeconds), new ConcurrentHashMap<>());
             prepared = known;
         }
-        return known.records().computeIfAbsent(type, missing -> make(missing, ttlSeconds));
+        List<DnsRecord> aliases = known.aliases();
+        if (!aliases.isEmpty() && !type.equals(DnsRecordType.SRV)) {
+            return List.of(aliases.get(Math.floorMod(rotation, aliases.size())));
+        }
+        boolean served = type.equals(DnsRecordType.A)
+                || type.equals(DnsRecordType.AAAA)
+                || type.equals(DnsRecordType.SRV)
+                || type.equals(DnsRecordType.TXT);
+        return served ? known.records().computeIfAbsent(type, missing -> make(missing, ttlSeconds)) : List.of();
     }
 
     /**
@@ -60,32 +66,31 @@ final class EndpointGroup {
                 });
             }
         } else {
-            addAddresses(type, ttlSeconds, records);
+            for (Instance instance : endpoints) {
+                DnsRecord address = DnsRecord.address(serviceSuffix, ttlSeconds, instance.address());
+                if (address != null && address.type().equals(type)) {
+                    records.put(address.data(), address);
+                }
+            }
         }
         return List.copyOf(records.values());
     }
 
-    /**
-     * Adds the IP addresses. If all endpoints have host names, adds a CNAME for the first one, because a name can have
-     * only one CNAME.
-     */
-    private void addAddresses(DnsRecordType type, int ttlSeconds, Map<String, DnsRecord> records) {
-        @Nullable String host = null;
-        boolean literals = false;
+    /** Returns a CNAME for each host name; none if an endpoint has an IP address. */
+    private List<DnsRecord> aliases(int ttlSeconds) {
+        Map<String, DnsRecord> aliases = new LinkedHashMap<>();
         for (Instance instance : endpoints) {
-            DnsRecord address = DnsRecord.address(serviceSuffix, ttlSeconds, instance.address());
-            if (address != null) {
-                literals = true;
-                if (address.type().equals(type)) {
-                    records.put(address.data(), address);
-                }
-            } else if (host == null && DnsRecord.isDomainName(instance.address())) {
-                host = withFinalDot(instance.address());
+            if (DnsRecord.addressBytes(instance.address()) != null) {
+                return List.of();
+            }
+            if (DnsRecord.isDomainName(instance.address())) {
+                String host = withFinalDot(instance.address());
+                aliases.computeIfAbsent(
+                        DnsQuery.normalizedName(host),
+                        missing -> DnsRecord.name(serviceSuffix, DnsRecordType.CNAME, ttlSeconds, host, null));
             }
         }
-        if (host != null && !literals) {
-            records.put(host, DnsRecord.name(serviceSuffix, DnsRecordType.CNAME, ttlSeconds, host, null));
-        }
+        return List.copyOf(aliases.values());
     }
 
     private @Nullable DnsRecord service(Instance instance, int ttlSeconds) {

@@ -6,6 +6,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,13 +15,19 @@ import org.jspecify.annotations.Nullable;
  * depend on the number of instances.
  */
 final class ServiceNames {
+    private static final String ZONE = "zone";
+
     private final ServiceView view;
     private final String serviceSuffix;
     private final EndpointGroup all;
     private volatile @Nullable Parts parts;
+    private volatile @Nullable Endings endings;
 
     private record Parts(
             Map<String, Instance> instances, Map<String, EndpointGroup> tags, Map<String, EndpointGroup> zones) {}
+
+    /** The ids, and the names of tags and zones. They are reversed, so that names with the same ending are neighbours. */
+    private record Endings(NavigableSet<String> ids, NavigableSet<String> names) {}
 
     /** @param serviceSuffix suffix of service names, for example {@code service.rollcall.} */
     ServiceNames(ServiceView view, String serviceSuffix) {
@@ -34,16 +42,69 @@ final class ServiceNames {
         return view == current;
     }
 
-    EndpointGroup all() {
-        return all;
+    /** Returns the name of the service in the table. */
+    String service() {
+        return view.name();
+    }
+
+    /** Returns the endpoints for the labels before the name of the service; null if that name does not exist. */
+    @Nullable
+    EndpointGroup below(List<String> labels) {
+        if (labels.isEmpty()) {
+            return all;
+        }
+        int last = labels.size() - 1;
+        EndpointGroup zone = last > 0 && labels.get(last).equals(ZONE)
+                ? parts().zones().get(String.join(".", labels.subList(0, last)))
+                : null;
+        if (zone != null) {
+            return zone;
+        }
+        // An IP address within an instance id may be written with dots.
+        String id = String.join("-", labels);
+        EndpointGroup instance = instance(id);
+        if (instance != null) {
+            return instance;
+        }
+        String name = String.join(".", labels);
+        EndpointGroup tagged = tag(name);
+        return tagged == null && hasNamesBelow(id, name) ? new EndpointGroup(List.of(), serviceSuffix) : tagged;
+    }
+
+    /** Whether a name is an empty non-terminal (RFC 8020), such as {@code 2} for the tag {@code v1.2}. */
+    private boolean hasNamesBelow(String id, String name) {
+        Endings known = endings;
+        if (known == null) {
+            known = new Endings(new TreeSet<>(), new TreeSet<>());
+            for (String each : parts().instances().keySet()) {
+                known.ids().add(reversed(each));
+            }
+            for (String tag : parts().tags().keySet()) {
+                known.names().add(reversed(tag));
+            }
+            for (String zone : parts().zones().keySet()) {
+                known.names().add(reversed(zone + "." + ZONE));
+            }
+            endings = known;
+        }
+        return hasEnding(known.ids(), "-" + id) || hasEnding(known.names(), "." + name);
+    }
+
+    private static boolean hasEnding(NavigableSet<String> reversedNames, String ending) {
+        String prefix = reversed(ending);
+        String next = reversedNames.ceiling(prefix);
+        return next != null && next.startsWith(prefix);
+    }
+
+    private static String reversed(String text) {
+        return new StringBuilder(text).reverse().toString();
     }
 
     /**
      * Returns the instance as a group, which is empty if the instance may not receive traffic; null if the id is
      * unknown.
      */
-    @Nullable
-    EndpointGroup instance(String id) {
+    private @Nullable EndpointGroup instance(String id) {
         Instance instance = parts().instances().get(id);
         return instance == null
                 ? null
@@ -54,12 +115,6 @@ final class ServiceNames {
     @Nullable
     EndpointGroup tag(String tag) {
         return parts().tags().get(tag);
-    }
-
-    /** Returns the endpoints in a zone; null if no instance in any status is there. */
-    @Nullable
-    EndpointGroup zone(String zone) {
-        return parts().zones().get(zone);
     }
 
     private Parts parts() {
@@ -77,7 +132,7 @@ final class ServiceNames {
         Map<String, List<Instance>> zones = new HashMap<>();
         for (Instance instance : view.instances()) {
             instances.put(instance.id(), instance);
-            instance.tags().forEach(tag -> add(tags, tag, instance));
+            instance.tags().stream().filter(DnsRecord::isDomainName).forEach(tag -> add(tags, tag, instance));
             add(zones, instance.zone(), instance);
         }
         return new Parts(instances, groups(tags), groups(zones));

@@ -130,6 +130,25 @@ class DnsMessageTest {
                 read(query(NAME, 1, IN, "000029050000010000" + "0000")).code());
     }
 
+    /** Without the OPT record, a client concludes that the server does not know EDNS (RFC 6891, section 7). */
+    @Test
+    void errorResponsesRepeatOpt() {
+        String question = "0161" + "00" + "00010001";
+        for (String message : List.of(
+                "00000100" + "0000000000000001" + OPT,
+                "00000100" + "0002000000000001" + question + question + OPT,
+                "00000100" + "0001000000000001" + "c00c" + "00010001" + OPT,
+                "00000100" + "0001000000000001" + question + "0161" + OPT,
+                "00000100" + "0001000000000001" + question + "0000290500" + "00000000" + "0009",
+                "00001000" + "0000000000000001" + OPT)) {
+            DnsQuery query = read(message);
+            assertEquals(message.startsWith("00001") ? DnsResponseCode.NOTIMP : DnsResponseCode.FORMERR, query.code());
+            ByteBuf out = Unpooled.buffer();
+            DnsResponse.write(query, DnsAnswer.error(query.code(), query.name(), query.type()), false, 512, out);
+            assertEquals(1, decode(out).count(DnsSection.ADDITIONAL), message);
+        }
+    }
+
     /** Any message gets a response of at most 512 bytes or none, and is not amplified. */
     @Test
     void handlesRandomMessages() {

@@ -1,6 +1,7 @@
 package dev.rollcall.registry.dns;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
@@ -14,6 +15,7 @@ import dev.rollcall.registry.table.EndpointTable;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import io.vertx.core.Vertx;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -131,7 +133,7 @@ class DnsZoneTest {
 
     @Test
     void distinguishesUnknownNamesFromNamesWithoutRecords() {
-        for (String name : List.of("unknown", "o9.orders", "a.b.c", "example.com", "", "x.rollcall.", "_udp")) {
+        for (String name : List.of("unknown", "o9.orders", "a.b.c", "example.com", "", "x.y.rollcall.", "_udp")) {
             DnsAnswer missing = resolve(name, DnsRecordType.A);
             assertEquals(DnsResponseCode.NXDOMAIN, missing.code(), name);
             assertNotNull(missing.authority());
@@ -173,7 +175,7 @@ class DnsZoneTest {
     @Test
     void rotatesAnswers() {
         put("o4", "10.0.0.4", Status.PASSING, "a");
-        Await.value(table.awaitRevision(store.revision(), 10_000));
+        awaitTable();
         DnsResolver resolver = new DnsResolver(zone, table, 0);
         for (String first : List.of("10.0.0.1", "10.0.0.4", "10.0.0.1")) {
             // Clients alternate A and AAAA queries, and still have to be distributed over all endpoints.
@@ -184,6 +186,99 @@ class DnsZoneTest {
             // A truncated UDP query that is repeated over TCP must not skip an endpoint either.
             resolver.resolve("orders.service.rollcall.", DnsRecordType.A, false);
         }
+    }
+
+    @Test
+    void rotatesAmongHostNames() {
+        put(Records.instance("named", "n3", "db3.example.com", Status.PASSING));
+        put(Records.instance("named", "n4", "DB.example.com.", Status.PASSING));
+        put(Records.instance("named", "n5", "db5.example.com", Status.PASSING));
+        awaitTable();
+        DnsResolver resolver = new DnsResolver(zone, table, 0);
+        for (String host : List.of("db", "db3", "db5", "db")) {
+            for (DnsRecordType type : List.of(DnsRecordType.A, DnsRecordType.AAAA)) {
+                assertEquals(List.of(host + ".example.com."), data(resolver.resolveShort("named", type)));
+            }
+        }
+    }
+
+    @Test
+    void aliasHasNoOtherRecordsThanSrv() {
+        put("o5", "db.example.com", Status.PASSING, "c");
+        awaitTable();
+        for (DnsRecordType type : List.of(DnsRecordType.TXT, DnsRecordType.MX, DnsRecordType.ANY)) {
+            assertEquals(List.of("db.example.com."), data(resolve("o5.orders", type)));
+        }
+        assertEquals(List.of("0 100 8080 db.example.com."), data(resolve("o5.orders", DnsRecordType.SRV)));
+        assertEquals(List.of("k=v"), data(resolve("orders", DnsRecordType.TXT)), "other instances have addresses");
+    }
+
+    /** The labels are those that releases have stored for these names. */
+    @Test
+    void resolvesNamesThatAreNotLabels() {
+        put(Records.instance("my-app-3fe582255b", "m1", "10.0.0.7", Status.PASSING));
+        put(Records.instance("gr-n-fe263064ba", "g1", "10.0.0.7", Status.PASSING));
+        put(Records.instance("hidden-7a1f9c0915", "h1", "10.0.0.7", Status.PASSING));
+        awaitTable();
+        for (String name : List.of("my_app", "My_App", "my_app", "m1.my_app", "_my_app._tcp", "grün", "_hidden")) {
+            assertEquals(List.of("10.0.0.7"), data(resolve(name, DnsRecordType.A)), name);
+        }
+        for (String name : List.of("my-app", "my\\", "my\\99", "my\\999app")) {
+            assertEquals(
+                    DnsResponseCode.NXDOMAIN, resolve(name, DnsRecordType.A).code(), name);
+        }
+    }
+
+    /** RFC 8020: a resolver concludes from NXDOMAIN that no name exists below. */
+    @Test
+    void everyAncestorOfNameExists() {
+        put("o6", "10.0.0.6", Status.PASSING, "eu.west", "in.zone");
+        awaitTable();
+        for (String name : List.of(
+                "v1.2.orders.service.dc1",
+                "orders.service.dc2.dc",
+                "eu.west.zone.orders.service",
+                "in.zone.orders.service",
+                "web-10.9.0.2-80.web.service",
+                "_orders._canary.service",
+                "_orders._tcp",
+                "_orders._canary.dc1",
+                "_orders._tcp.dc1.dc")) {
+            assertNotEquals(List.of(), data(resolve(name + ".rollcall.", DnsRecordType.SRV)), name);
+            for (String rest = name + ".rollcall."; !rest.isEmpty(); rest = rest.substring(rest.indexOf('.') + 1)) {
+                assertEquals(
+                        DnsResponseCode.NOERROR, resolve(rest, DnsRecordType.A).code(), rest);
+            }
+        }
+        for (String name :
+                List.of("3.orders", "est.zone.orders", "0.web", "_none._tcp.rollcall", "_none.dc1.rollcall")) {
+            assertEquals(
+                    DnsResponseCode.NXDOMAIN, resolve(name, DnsRecordType.A).code(), name);
+        }
+    }
+
+    @Test
+    void reportsDatacentersOfAnsweredQuestions() {
+        List<String> datacenters = new ArrayList<>();
+        zone.setDatacenterListener(datacenters::add);
+        for (String name : List.of(
+                "orders.service", "orders.service.a", "orders.service.b.dc", "_orders._tcp.c", "none.service.d", "e")) {
+            resolve(name + ".rollcall.", DnsRecordType.A);
+        }
+        assertEquals(List.of("a", "b", "c"), datacenters);
+    }
+
+    @Test
+    void weightOfSrvDoesNotWrap() {
+        for (Map.Entry<Integer, Integer> weight : Map.of(-5, 0, 70_000, 65_535).entrySet()) {
+            DnsRecord srv = DnsRecord.service(".", 0, weight.getKey(), 80, "a.", null);
+            assertEquals(weight.getValue(), srv.raw().content().getUnsignedShort(2));
+            assertEquals("0 " + weight.getValue() + " 80 a.", srv.data());
+        }
+    }
+
+    private void awaitTable() {
+        Await.value(table.awaitRevision(store.revision(), 10_000));
     }
 
     @Test
