@@ -88,7 +88,11 @@ final class Discovery {
                 config.identity().agentId(),
                 config.discovery().datacenter(),
                 blockingQueries);
-        DiscoveryRoutes lists = new DiscoveryRoutes(registry, catalog, dns.serve(registry.table()), view(config, role));
+        DiscoveryRoutes lists = new DiscoveryRoutes(
+                registry,
+                catalog,
+                dns.serve(registry.table(), config.discovery().datacenter()),
+                view(config, role));
         HistoryRoutes historyRoutes = new HistoryRoutes(history.reader());
         ConsulRoutes consul = new ConsulRoutes(
                 registry,

@@ -66,8 +66,9 @@ public final class DnsServer {
         this.config = config;
         this.loop = idle ? null : Sockets.loop();
         this.zone = new DnsZone(config.domain());
-        Forwarder forwarder =
-                loop == null || config.recursors().isEmpty() ? null : new Forwarder(loop, config.recursors(), counts);
+        Forwarder forwarder = loop == null || config.recursors().isEmpty()
+                ? null
+                : new Forwarder(loop.next(), config.recursors(), Forwarder.ATTEMPT_TIMEOUT_MS, counts);
         this.service = new DnsService(zone, forwarder, counts);
         this.connections = new TcpConnections(maxConnections(), counts);
         counts.gauge(
@@ -95,8 +96,11 @@ public final class DnsServer {
     /**
      * Starts to resolve service names from an endpoint table and returns the resolver. Before that, queries for these
      * names get SERVFAIL.
+     *
+     * @param datacenter queries for another one are answered too, with a warning
      */
-    public DnsResolver serve(EndpointTable table) {
+    public DnsResolver serve(EndpointTable table, String datacenter) {
+        zone.setDatacenterListener(new OtherDatacenters(datacenter));
         DnsResolver resolver = new DnsResolver(zone, table, config.ttlSeconds());
         service.serve(resolver);
         return resolver;

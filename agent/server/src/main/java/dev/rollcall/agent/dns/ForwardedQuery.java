@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,14 +29,10 @@ import org.jspecify.annotations.Nullable;
  * next server.
  */
 final class ForwardedQuery {
-    private static final int MAX_ATTEMPTS = 3;
-    /** Three attempts fit into the usual client timeout of 5 s. */
-    private static final long ATTEMPT_TIMEOUT_MS = 1_500;
-
     private static final int HEADER_BYTES = 12;
     private static final int RECURSION_DESIRED = 0x0100;
     /** AD and CD, which are forwarded to the name server. */
-    private static final int DNSSEC_FLAGS = 0x0030;
+    static final int DNSSEC_FLAGS = 0x0030;
 
     private static final int TRUNCATED = 0x02;
     /** Response codes after which the next server is tried. */
@@ -43,36 +40,50 @@ final class ForwardedQuery {
             DnsResponseCode.SERVFAIL.intValue(), DnsResponseCode.NOTIMP.intValue(), DnsResponseCode.REFUSED.intValue());
 
     private final EventLoop loop;
-    private final List<InetSocketAddress> servers;
+    private final Route route;
     private final DnsQuery query;
     private final int id;
+    private final Consumer<InetSocketAddress> onTimeout;
     private final Forwarder.Outcome outcome;
     private int attempt;
     private @Nullable Channel channel;
     private @Nullable ScheduledFuture<?> timeout;
     private boolean done;
 
-    ForwardedQuery(EventLoop loop, List<InetSocketAddress> servers, DnsQuery query, int id, Forwarder.Outcome outcome) {
+    /**
+     * The name servers of a query.
+     *
+     * @param attempts number of attempts in all; they use the servers in turn
+     * @param timeoutMs of each attempt
+     */
+    record Route(List<InetSocketAddress> servers, int attempts, int timeoutMs) {}
+
+    /** @param onTimeout called with the server of each attempt that times out */
+    ForwardedQuery(
+            EventLoop loop,
+            Route route,
+            DnsQuery query,
+            int id,
+            Consumer<InetSocketAddress> onTimeout,
+            Forwarder.Outcome outcome) {
         this.loop = loop;
-        this.servers = servers;
+        this.route = route;
         this.query = query;
         this.id = id;
+        this.onTimeout = onTimeout;
         this.outcome = outcome;
     }
 
-    void start() {
-        loop.execute(this::tryNext);
-    }
-
-    private void tryNext() {
+    /** Starts the next attempt. Must be called on the event loop. */
+    void tryNext() {
         if (done) {
             return;
         }
-        if (attempt == MAX_ATTEMPTS) {
+        if (attempt == route.attempts()) {
             complete(null);
             return;
         }
-        InetSocketAddress server = servers.get(attempt % servers.size());
+        InetSocketAddress server = route.servers().get(attempt % route.servers().size());
         attempt++;
         connect(server, false);
     }
@@ -83,10 +94,11 @@ final class ForwardedQuery {
         timeout = loop.schedule(
                 () -> {
                     if (number == attempt) {
+                        onTimeout.accept(server);
                         tryNext();
                     }
                 },
-                ATTEMPT_TIMEOUT_MS,
+                route.timeoutMs(),
                 TimeUnit.MILLISECONDS);
         Bootstrap bootstrap = new Bootstrap().group(loop).handler(new ChannelInitializer<Channel>() {
             @Override
@@ -99,7 +111,7 @@ final class ForwardedQuery {
             }
         });
         if (tcp) {
-            bootstrap.channel(Sockets.stream()).option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) ATTEMPT_TIMEOUT_MS);
+            bootstrap.channel(Sockets.stream()).option(ChannelOption.CONNECT_TIMEOUT_MILLIS, route.timeoutMs());
         } else {
             bootstrap.channelFactory(() -> Sockets.datagram(server.getAddress()));
         }
@@ -179,7 +191,7 @@ final class ForwardedQuery {
             }
             if (!tcp && (message.getByte(message.readerIndex() + 2) & TRUNCATED) != 0) {
                 connect(server, true);
-            } else if (attempt < servers.size()
+            } else if (attempt < route.servers().size()
                     && FAILURES.contains(message.getByte(message.readerIndex() + 3) & 0xF)) {
                 tryNext();
             } else {

@@ -100,6 +100,34 @@ class DnsServerTest {
         }
     }
 
+    /** A query that returns through a forwarding loop is such an equal query. */
+    @Test
+    void forwardsEqualQueriesOnce() throws Exception {
+        byte[] upperCase = QUERY.clone();
+        upperCase[13] = 'W';
+        byte[] otherName = QUERY.clone();
+        otherName[13] = 'x';
+        try (DatagramSocket client = new DatagramSocket()) {
+            client.setSoTimeout(TIMEOUT_MS);
+            client.connect(InetAddress.getLoopbackAddress(), port);
+            for (byte[] query : List.of(QUERY, upperCase, otherName)) {
+                client.send(new DatagramPacket(query, query.length));
+            }
+            Await.until("all queries wait", () -> metric("rollcall_dns_forwards_pending") == 3);
+            DatagramPacket received = new DatagramPacket(new byte[512], 512);
+            DatagramPacket next = new DatagramPacket(new byte[512], 512);
+            recursor.receive(received);
+            recursor.receive(next);
+            assertEquals('x', next.getData()[13]);
+            byte[] response = Arrays.copyOf(received.getData(), received.getLength());
+            response[2] |= (byte) 0x80;
+            respond(recursor, received, response);
+            assertReceives(client, response);
+            response[13] = 'W';
+            assertReceives(client, response);
+        }
+    }
+
     /** Checks that the client receives the response with the id of its own query. */
     private static void assertReceives(DatagramSocket client, byte[] response) throws IOException {
         DatagramPacket packet = new DatagramPacket(new byte[512], 512);

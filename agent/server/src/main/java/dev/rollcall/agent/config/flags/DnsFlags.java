@@ -2,11 +2,16 @@ package dev.rollcall.agent.config.flags;
 
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfigException;
+import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.registry.dns.DnsZone;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InvalidServiceException;
 import io.netty.util.NetUtil;
+import java.net.Inet4Address;
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -20,6 +25,9 @@ final class DnsFlags {
     /** One day. RFC 8767 recommends a cache limit of a week; endpoints change more often. */
     private static final int MAX_TTL_SECONDS = 86_400;
 
+    /** Docker redirects this address to a name server of its own, whatever listens on the port. */
+    private static final HostPort DOCKER_NAME_SERVER = new HostPort("127.0.0.11", DNS_PORT);
+
     private DnsFlags() {}
 
     static AgentConfig.Dns read(Settings settings) throws ConfigException {
@@ -27,7 +35,7 @@ final class DnsFlags {
         Settings.Setting recursor = settings.get(Flag.DNS_RECURSOR);
         List<HostPort> recursors = Values.read(recursor, List.of(), DnsFlags::recursors);
         for (HostPort server : recursors) {
-            if (recursor != null && listen.contains(server)) {
+            if (recursor != null && listen.stream().anyMatch(own -> receives(own, server))) {
                 throw recursor.wrong(server + " is the --dns-listen address of this agent: use another name server");
             }
         }
@@ -36,6 +44,25 @@ final class DnsFlags {
                 Values.read(settings.get(Flag.DNS_DOMAIN), DnsZone.DEFAULT_DOMAIN, DnsFlags::domain),
                 Values.read(settings.get(Flag.DNS_TTL), 0, DnsFlags::ttl),
                 recursors);
+    }
+
+    /** Whether a listener of this host receives the queries for a name server. */
+    private static boolean receives(HostPort listener, HostPort server) {
+        if (listener.port() != server.port()) {
+            return false;
+        }
+        InetAddress own = new InetSocketAddress(listener.host(), listener.port()).getAddress();
+        InetAddress target = new InetSocketAddress(server.host(), server.port()).getAddress();
+        if (own == null || target == null) {
+            return false;
+        }
+        if (!own.isAnyLocalAddress()) {
+            // Packets to a wildcard address go to loopback.
+            return own.equals(target) || (target.isAnyLocalAddress() && own.isLoopbackAddress());
+        }
+        return (own instanceof Inet6Address || target instanceof Inet4Address)
+                && (target.isAnyLocalAddress() || HostAddress.isAssigned(server.host()))
+                && !server.equals(DOCKER_NAME_SERVER);
     }
 
     private static List<HostPort> addresses(String text) throws ConfigException {

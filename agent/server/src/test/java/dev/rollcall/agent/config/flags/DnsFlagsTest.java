@@ -1,0 +1,48 @@
+package dev.rollcall.agent.config.flags;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.config.ConfigException;
+import java.util.Map;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class DnsFlagsTest {
+    @ParameterizedTest
+    @CsvSource({
+        "127.0.0.1:8600, 127.0.0.1:8600",
+        "0.0.0.0:8600, 127.0.0.1:8600",
+        "0.0.0.0:53, 127.0.0.2",
+        "[::]:8600, 127.0.0.1:8600",
+        "[::]:53, ::1",
+        "[::1]:53, 0:0:0:0:0:0:0:1",
+        "localhost:8600, 127.0.0.1:8600",
+        "127.0.0.1:8600, 0.0.0.0:8600",
+        "127.0.0.1:8600, [::ffff:127.0.0.1]:8600",
+    })
+    void refusesAgentAsItsOwnRecursor(String listen, String recursor) {
+        String message = String.valueOf(assertThrows(ConfigException.class, () -> read(listen, recursor))
+                .getMessage());
+        assertTrue(message.contains("is the --dns-listen address of this agent"), message);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0.0.0.0:8600, 127.0.0.1:53",
+        "0.0.0.0:53, 198.51.100.1",
+        "0.0.0.0:53, ::1",
+        "127.0.0.1:53, 127.0.0.53",
+        "0.0.0.0:53, 127.0.0.11",
+    })
+    void acceptsOtherRecursors(String listen, String recursor) throws ConfigException {
+        assertEquals(1, read(listen, recursor).recursors().size());
+    }
+
+    private static AgentConfig.Dns read(String listen, String recursor) throws ConfigException {
+        String[] flags = {"--dns-listen", listen, "--dns-recursor", recursor};
+        return ConfigLoader.load(flags, Map.of()).discovery().dns();
+    }
+}
