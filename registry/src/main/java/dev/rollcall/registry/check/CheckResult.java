@@ -19,7 +19,7 @@ public record CheckResult(Outcome outcome, String output) {
         WARN,
         /** Not healthy, or no response before the timeout. */
         FAIL,
-        /** Connection refused; the check becomes critical immediately. */
+        /** Connection refused; by default the check becomes critical immediately. */
         REFUSED,
         /** The agent could not run the probe or receive its response. Says nothing about the service. */
         INCONCLUSIVE
@@ -39,7 +39,7 @@ public record CheckResult(Outcome outcome, String output) {
     }
 
     public CheckResult {
-        output = truncated(output.replaceAll("[\\p{Cntrl}&&[^\n]]+", " ").strip(), MAX_OUTPUT);
+        output = truncated(PlainText.output(output), MAX_OUTPUT);
     }
 
     /**
@@ -74,6 +74,9 @@ public record CheckResult(Outcome outcome, String output) {
     }
 
     private static String truncated(String text, int limit) {
-        return text.length() > limit ? text.substring(0, limit) + "..." : text;
+        if (text.length() <= limit) {
+            return text;
+        }
+        return text.substring(0, Character.isHighSurrogate(text.charAt(limit - 1)) ? limit - 1 : limit) + "...";
     }
 }

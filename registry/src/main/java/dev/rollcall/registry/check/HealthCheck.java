@@ -20,6 +20,10 @@ final class HealthCheck {
     private static final Logger LOG = LoggerFactory.getLogger(HealthCheck.class);
     /** Maximum number of distinct failure reasons logged until the check passes again. */
     private static final int MAX_LOGGED_REASONS = 5;
+    /** A check that has not passed within this time is critical. */
+    private static final long MAX_STARTING_MS = 60_000;
+
+    private static final String NO_REPORT = "no report yet";
 
     private final EventLoopExecutor loop;
     private final Probes probes;
@@ -30,12 +34,18 @@ final class HealthCheck {
     private ResultSource source;
     private CheckState state;
     private Instant since;
-    private String output = "not checked yet";
-    /** Output of the probe or report that changed the status. */
-    private String reason = "";
+    /** The last conclusive result; null before the first one. */
+    private @Nullable CheckResult last;
+    /** Output of the first result, or of the one that changed the status. */
+    private String reason;
 
     private @Nullable String problem;
-    private boolean conclusive;
+    private boolean started;
+    private long startingTimer = -1;
+    /** Whether the check is shown as critical until its first pass. */
+    private boolean overdue;
+    /** Whether a first result that fails makes the check critical. */
+    private boolean resumed;
 
     /**
      * @param instance service and id of the checked instance, for log lines
@@ -57,6 +67,7 @@ final class HealthCheck {
         this.onStatus = onStatus;
         this.state = CheckState.initial(definition.rise(), definition.fall()).with(initial);
         this.source = sourceOf(definition);
+        this.reason = source instanceof ReportTimer ? NO_REPORT : "";
     }
 
     private ResultSource sourceOf(CheckDefinition check) {
@@ -66,10 +77,30 @@ final class HealthCheck {
     }
 
     void start() {
+        started = true;
+        expireIfTtlHasEnded();
         source.start();
+        if (state.status() == Status.STARTING) {
+            startingTimer = loop.after(MAX_STARTING_MS, this::startedTooLongAgo);
+        }
+    }
+
+    private void startedTooLongAgo() {
+        if (started && state.status() == Status.STARTING) {
+            overdue = true;
+            since = Instant.ofEpochMilli(loop.currentTimeMillis());
+            if (last != null) {
+                reason = last.summary();
+            } else if (reason.isEmpty()) {
+                reason = "no result yet";
+            }
+            onStatus.run();
+        }
     }
 
     void stop() {
+        started = false;
+        loop.cancel(startingTimer);
         source.stop();
         probes.problems().resolved(this);
     }
@@ -89,7 +120,9 @@ final class HealthCheck {
                 || !before.timeout().equals(newDefinition.timeout())) {
             source.stop();
             source = sourceOf(newDefinition);
-            source.start();
+            if (started) {
+                source.start();
+            }
         }
     }
 
@@ -103,8 +136,13 @@ final class HealthCheck {
             throw new InvalidServiceException("check " + id() + " of " + instance + " is run by the agent ("
                     + definition.type().text() + "): only ttl checks accept reports");
         }
-        timer.start();
-        Outcome outcome = switch (status) {
+        CheckResult result = new CheckResult(outcomeOf(status), text);
+        timer.renew();
+        apply(result, state.with(status));
+    }
+
+    private static Outcome outcomeOf(Status status) {
+        return switch (status) {
             case PASSING -> Outcome.PASS;
             case WARNING -> Outcome.WARN;
             case CRITICAL -> Outcome.FAIL;
@@ -112,22 +150,49 @@ final class HealthCheck {
                 throw new InvalidServiceException(
                         "a check cannot be reported as " + status.text() + ": use passing, warning or critical");
         };
-        apply(new CheckResult(outcome, text), state.with(status));
     }
 
-    /** Continues with the status before a restart of the agent, if the service reports it and has not done so yet. */
-    void restore(Status status) {
-        if (source instanceof ReportTimer && !conclusive && status != Status.STARTING) {
-            conclusive = true;
-            state = state.with(status);
-            output = "as before the restart of the agent";
+    /** Returns what {@link #resume(ReportedStatus)} needs; null unless this is a TTL check with a status to keep. */
+    @Nullable
+    ReportedStatus reported() {
+        return source instanceof ReportTimer timer
+                        && (last != null || state.status().getsTraffic())
+                ? new ReportedStatus(state.status(), last == null ? "" : last.summary(), timer.renewedAtMs())
+                : null;
+    }
+
+    /** Continues a TTL check of an earlier run of the agent, unless it has a result in this one. */
+    void resume(ReportedStatus earlier) {
+        if (source instanceof ReportTimer timer && last == null) {
+            set(new CheckResult(outcomeOf(earlier.status()), earlier.output()), state.with(earlier.status()));
+            timer.resume(earlier.atMs());
+            expireIfTtlHasEnded();
+        }
+    }
+
+    /**
+     * Continues a probed check of an earlier run of the agent. It may have failed since it was registered, so its first
+     * result takes the place of its initial status.
+     */
+    void resume() {
+        if (source instanceof ProbeSchedule && state.status() != Status.STARTING) {
+            state = state.with(Status.STARTING);
+            resumed = true;
+        }
+    }
+
+    private void expireIfTtlHasEnded() {
+        if (source instanceof ReportTimer timer
+                && timer.remainingMs() <= 0
+                && state.status().getsTraffic()) {
+            set(timer.expiry(), state.with(Status.CRITICAL));
         }
     }
 
     /** Returns the limit for the time that this check may not be healthy; null if it is, or if there is none. */
     @Nullable
     Duration deregisterAfter() {
-        return conclusive && !state.status().getsTraffic() ? definition.deregisterAfter() : null;
+        return failed() ? definition.deregisterAfter() : null;
     }
 
     private void expired(CheckResult result) {
@@ -136,61 +201,91 @@ final class HealthCheck {
 
     /** Whether there has been a conclusive result. */
     boolean conclusive() {
-        return conclusive;
+        return last != null;
+    }
+
+    /** Whether the results so far allow no traffic. */
+    boolean failed() {
+        return conclusive() && !state.status().getsTraffic();
     }
 
     Status status() {
-        return state.status();
+        return overdue && state.status() == Status.STARTING ? Status.CRITICAL : state.status();
     }
 
     /** Returns the target and the output that changed the status; it stays until the next change. */
     String reason() {
-        return reason;
+        return reason.isEmpty() && last == null ? "" : PlainText.line(definition.target()) + ": " + reason;
     }
 
     CheckView view() {
         return new CheckView(
                 definition.id(),
-                new CheckView.Description(definition.name(), definition.notes()),
+                new CheckView.Description(PlainText.line(definition.name()), PlainText.lines(definition.notes())),
                 definition.type(),
-                definition.target(),
+                PlainText.line(definition.target()),
                 new CheckView.Timing(definition.interval(), definition.timeout()),
-                state.status(),
+                status(),
                 since,
-                output,
+                last == null ? "not checked yet" : last.output(),
                 problem);
     }
 
     CheckSummary summary() {
         String name = definition.name().isEmpty() ? definition.target() : definition.name();
-        return new CheckSummary(definition.id(), name, definition.type().text(), state.status());
+        return new CheckSummary(
+                definition.id(), PlainText.line(name), definition.type().text(), status());
     }
 
     private void handleResult(CheckResult result) {
         if (result.outcome() == Outcome.INCONCLUSIVE) {
             problem = result.summary();
             probes.problems().inconclusive(this, result.summary());
+            if (last == null && reason.isEmpty()) {
+                reason = result.summary();
+                onStatus.run();
+            }
             return;
         }
         problem = null;
         probes.problems().resolved(this);
-        apply(result, state.after(result.outcome()));
+        apply(result, stateAfter(result.outcome()));
+    }
+
+    private CheckState stateAfter(Outcome outcome) {
+        CheckState next =
+                state.after(outcome == Outcome.REFUSED && !definition.refusedIsCritical() ? Outcome.FAIL : outcome);
+        if (resumed && next.status() == Status.STARTING) {
+            return next.with(Status.CRITICAL);
+        }
+        boolean warns = definition.warnAfter() > 0 && next.consecutive() >= definition.warnAfter();
+        return warns && next.status() == Status.PASSING
+                ? new CheckState(Status.WARNING, next.consecutive(), next.rise(), next.fall())
+                : next;
     }
 
     private void apply(CheckResult result, CheckState next) {
-        Status before = state.status();
-        boolean first = !conclusive;
-        conclusive = true;
-        state = next;
-        output = result.output();
+        Status before = status();
+        boolean changed = set(result, next);
         logReason(result, before);
-        if (state.status() != before) {
-            since = Instant.ofEpochMilli(loop.currentTimeMillis());
-            reason = definition.target() + ": " + result.summary();
-        }
-        if (first || state.status() != before) {
+        if (changed) {
             onStatus.run();
         }
+    }
+
+    /** Returns whether this is the first result or the status has changed. */
+    private boolean set(CheckResult result, CheckState next) {
+        Status before = status();
+        boolean first = last == null;
+        last = result;
+        state = next;
+        if (status() != before) {
+            since = Instant.ofEpochMilli(loop.currentTimeMillis());
+        } else if (!first) {
+            return false;
+        }
+        reason = result.summary();
+        return true;
     }
 
     /** Logs each failure reason once, so that a check that never passes does not fill the log. */
@@ -198,7 +293,7 @@ final class HealthCheck {
         boolean failed = result.outcome() == Outcome.FAIL || result.outcome() == Outcome.REFUSED;
         if (failed && loggedReasons.size() < MAX_LOGGED_REASONS && loggedReasons.add(result.reason())) {
             LOG.warn("{} failed: {}", this, result.summary());
-        } else if (!failed && (before == Status.CRITICAL || before == Status.STARTING) && state.status() != before) {
+        } else if (!failed && (before == Status.CRITICAL || before == Status.STARTING) && status() != before) {
             loggedReasons.clear();
         }
     }

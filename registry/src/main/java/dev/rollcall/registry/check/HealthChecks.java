@@ -10,7 +10,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
+import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,7 +67,7 @@ public final class HealthChecks {
      */
     public void define(String newInstance, List<CheckDefinition> definitions) {
         instance = newInstance;
-        List<HealthCheck> before = new ArrayList<>(started ? checks : List.of());
+        List<HealthCheck> before = new ArrayList<>(checks);
         List<HealthCheck> after = new ArrayList<>(definitions.size());
         boolean healthy = started && status().getsTraffic();
         for (CheckDefinition definition : definitions) {
@@ -86,9 +89,6 @@ public final class HealthChecks {
      * gone: default ids change with the address of the service.
      */
     private @Nullable HealthCheck running(CheckDefinition definition, List<CheckDefinition> definitions, int position) {
-        if (!started) {
-            return null;
-        }
         for (HealthCheck check : checks) {
             if (check.id().equals(definition.id())) {
                 return check;
@@ -131,16 +131,47 @@ public final class HealthChecks {
         return false;
     }
 
+    /** Returns the state of the TTL checks for {@link #resume}, by check id. */
+    @API(status = API.Status.INTERNAL)
+    public Map<String, ReportedStatus> reported() {
+        Map<String, ReportedStatus> reported = new TreeMap<>();
+        for (HealthCheck check : checks) {
+            ReportedStatus status = check.reported();
+            if (status != null) {
+                reported.put(check.id(), status);
+            }
+        }
+        return reported;
+    }
+
     /**
-     * Continues with the statuses that an earlier run of the agent has stored, for TTL checks without a report since. The
-     * service does not know of the restart, and its next report can be a whole TTL away.
+     * Continues the checks of an earlier run of the agent, before {@link #start}. TTL checks keep their status for the rest
+     * of their TTL: the service does not know of the restart, and its next report can be a whole TTL away.
+     */
+    @API(status = API.Status.INTERNAL)
+    public void resume(Map<String, ReportedStatus> reported) {
+        for (HealthCheck check : checks) {
+            check.resume();
+            ReportedStatus earlier = reported.get(check.id());
+            if (earlier != null) {
+                check.resume(earlier);
+            }
+        }
+    }
+
+    /**
+     * Continues with the statuses in the record of an earlier run of the agent, for TTL checks that have neither a saved
+     * status nor a report.
      */
     public void restore(List<CheckSummary> stored) {
         for (HealthCheck check : checks) {
-            stored.stream()
-                    .filter(summary -> summary.id().equals(check.id()))
-                    .findFirst()
-                    .ifPresent(summary -> check.restore(summary.status()));
+            for (CheckSummary summary : stored) {
+                Status status = summary.status();
+                if (summary.id().equals(check.id()) && (status.getsTraffic() || status == Status.CRITICAL)) {
+                    check.resume(
+                            new ReportedStatus(status, "as before the restart of the agent", loop.currentTimeMillis()));
+                }
+            }
         }
     }
 
@@ -161,6 +192,11 @@ public final class HealthChecks {
         return checks.stream().allMatch(HealthCheck::conclusive);
     }
 
+    /** Whether the results of a check allow no traffic, whatever those of the others will be. */
+    public boolean failed() {
+        return checks.stream().anyMatch(HealthCheck::failed);
+    }
+
     /** @deprecated use {@link #conclusive} */
     @Deprecated(since = "0.2.0")
     public boolean probed() {
@@ -177,14 +213,15 @@ public final class HealthChecks {
         return Status.PASSING;
     }
 
-    /** Returns why the status is critical or a warning; empty for any other status. Changes only with the status. */
+    /** Returns why the status is not passing; empty if it is. Changes only with the status and the first results. */
     public String reason() {
         Status worst = status();
-        return worst != Status.CRITICAL && worst != Status.WARNING
+        return worst == Status.PASSING
                 ? ""
                 : checks.stream()
                         .filter(check -> check.status() == worst)
                         .map(HealthCheck::reason)
+                        .filter(reason -> !reason.isEmpty())
                         .findFirst()
                         .orElse("");
     }

@@ -6,10 +6,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Runs a probe periodically. The first one starts after a random delay of up to a tenth of the interval. Each following
+ * Runs a probe periodically. The first one starts after a random delay of up to a tenth of the interval, at most 2 s. Each following
  * probe starts one interval after the start of the previous one, but never while that is still running.
  */
 final class ProbeSchedule implements ResultSource {
+    private static final long MAX_FIRST_DELAY_MS = 2_000;
+
     private final EventLoopExecutor loop;
     private final Probe probe;
     private final long intervalMs;
@@ -26,7 +28,7 @@ final class ProbeSchedule implements ResultSource {
 
     @Override
     public void start() {
-        long spreadMs = Math.max(1, intervalMs / 10);
+        long spreadMs = Math.max(1, Math.min(intervalMs / 10, MAX_FIRST_DELAY_MS));
         timer = loop.after(loop.random().nextLong(spreadMs), this::runProbe);
     }
 

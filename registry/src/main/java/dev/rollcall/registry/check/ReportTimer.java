@@ -14,6 +14,9 @@ final class ReportTimer implements ResultSource {
     private final EventLoopExecutor loop;
     private final Duration ttl;
     private final Consumer<CheckResult> onExpired;
+    /** Start of the TTL, in milliseconds since 1970. */
+    private long renewedAtMs;
+
     private long timer = -1;
     private boolean stopped;
 
@@ -21,22 +24,52 @@ final class ReportTimer implements ResultSource {
         this.loop = loop;
         this.ttl = ttl;
         this.onExpired = onExpired;
+        this.renewedAtMs = loop.currentTimeMillis();
     }
 
-    /** Starts the TTL, again after each report. */
+    long renewedAtMs() {
+        return renewedAtMs;
+    }
+
+    /** Continues the TTL that an earlier run of the agent has started. Must be called before {@link #start}. */
+    void resume(long earlierMs) {
+        renewedAtMs = Math.min(renewedAtMs, earlierMs);
+    }
+
+    /** Returns the rest of the TTL, which is not positive after its end. */
+    long remainingMs() {
+        return ttl.toMillis() - Math.max(0, loop.currentTimeMillis() - renewedAtMs);
+    }
+
+    CheckResult expiry() {
+        return new CheckResult(Outcome.FAIL, "no report within " + ttl.toMillis() + " ms");
+    }
+
+    /** Waits for the rest of the TTL. */
     @Override
     public void start() {
+        expireAfter(Math.max(0, remainingMs()));
+    }
+
+    /** Starts the whole TTL again. */
+    void renew() {
+        renewedAtMs = loop.currentTimeMillis();
+        expireAfter(ttl.toMillis());
+    }
+
+    private void expireAfter(long delayMs) {
         loop.cancel(timer);
         long startNanos = loop.nanoTime();
-        timer = loop.after(ttl.toMillis(), () -> {
-            long lateMs = TimeUnit.NANOSECONDS.toMillis(loop.nanoTime() - startNanos) - ttl.toMillis();
+        timer = loop.after(delayMs, () -> {
+            long lateMs = TimeUnit.NANOSECONDS.toMillis(loop.nanoTime() - startNanos) - delayMs;
             if (stopped) {
                 return;
             }
             if (lateMs > MAX_LATE_MS) {
-                start();
+                // The reports that arrived during the stall are read in this time.
+                expireAfter(Math.min(ttl.toMillis(), lateMs));
             } else {
-                onExpired.accept(new CheckResult(Outcome.FAIL, "no report within " + ttl.toMillis() + " ms"));
+                onExpired.accept(expiry());
             }
         });
     }

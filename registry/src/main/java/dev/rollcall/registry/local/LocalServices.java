@@ -1,6 +1,7 @@
 package dev.rollcall.registry.local;
 
 import dev.rollcall.registry.check.CheckResult;
+import dev.rollcall.registry.check.PlainText;
 import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.loop.EventLoopExecutor;
@@ -18,6 +19,7 @@ import io.vertx.core.Vertx;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -40,8 +42,7 @@ public final class LocalServices {
     private static final long DRAIN_WRITE_TIMEOUT_MS = 5_000;
     private static final long TABLE_TIMEOUT_MS = 5_000;
     private static final String DEFAULT_MAINTENANCE = "in maintenance mode, no reason given";
-    private static final String DRAIN_REQUESTED = "drain requested";
-    private static final int MAX_REASON = 256;
+    private static final int MAX_REASON = 1_024;
 
     private final EventLoopExecutor loop;
     private final Probes probes;
@@ -79,7 +80,15 @@ public final class LocalServices {
         this.drainDelayMs = options.drainDelay().toMillis();
         this.registrations = new Registrations(
                 (definition, configured) -> new Registration(
-                        loop, store, probes, agent, addresses, definition, configured, this::criticalTooLong),
+                        loop,
+                        store,
+                        probes,
+                        agent,
+                        addresses,
+                        definition,
+                        configured,
+                        this::criticalTooLong,
+                        this::reportedStatusChanged),
                 options.configured(),
                 options.runtimeCommands());
         Path saved = options.savedServices();
@@ -214,14 +223,31 @@ public final class LocalServices {
      * @param reason for people, in the instance record; may be empty
      */
     public Future<Void> setMaintenance(String service, String id, boolean enabled, String reason) {
-        return change(() -> {
-            if (reason.length() > MAX_REASON) {
-                throw new InvalidServiceException(
-                        "the reason of the maintenance is too long: use at most " + MAX_REASON + " characters");
-            }
-            String text = reason.isBlank() ? DEFAULT_MAINTENANCE : reason;
-            return registrations.require(service, id).setMaintenance(enabled ? text : null);
-        });
+        return change(() -> registrations.require(service, id).setMaintenance(maintenanceReason(enabled, reason)));
+    }
+
+    /**
+     * Starts or ends the maintenance mode of the agent, which applies to all its instances, also to those that are
+     * registered later. It is independent of {@link #setMaintenance}: an instance gets traffic only if both are off.
+     *
+     * @param reason for people, in the instance records; may be empty
+     */
+    public Future<Void> setAgentMaintenance(boolean enabled, String reason) {
+        return change(() -> registrations.setAgentMaintenance(maintenanceReason(enabled, reason)));
+    }
+
+    /** Returns the reason of the maintenance mode of the agent; empty if it is off. */
+    public Future<Optional<String>> agentMaintenance() {
+        return loop.call(() -> Future.succeededFuture(
+                Optional.ofNullable(registrations.agentMaintenance()).map(PlainText::line)));
+    }
+
+    private static @Nullable String maintenanceReason(boolean enabled, String reason) {
+        if (reason.length() > MAX_REASON) {
+            throw new InvalidServiceException(
+                    "the reason of the maintenance is too long: use at most " + MAX_REASON + " characters");
+        }
+        return !enabled ? null : reason.isBlank() ? DEFAULT_MAINTENANCE : reason;
     }
 
     /** Adds a check to an instance, or replaces the one with the same id. */
@@ -235,7 +261,7 @@ public final class LocalServices {
     }
 
     /**
-     * Sets the status of a TTL check and restarts its TTL.
+     * Sets the status of a TTL check and restarts its TTL. Both outlast a restart of the agent.
      *
      * @param status passing, warning or critical
      * @param output for people; truncated to {@link CheckResult#MAX_OUTPUT} characters
@@ -245,14 +271,24 @@ public final class LocalServices {
             if (!registrations.require(service, id).report(checkId, status, output)) {
                 throw UnknownServiceException.check(service, id, checkId);
             }
-            return Future.succeededFuture();
+            if (file != null) {
+                file.renewed();
+            }
+            return saveOrWarn(false);
         });
     }
 
-    private void closeFile() {
-        if (file != null) {
-            file.close();
+    private void reportedStatusChanged() {
+        SavedServicesFile saved = file;
+        if (saved != null) {
+            saved.changed();
+            // Deferred, so that a registration and the status of its checks share one save.
+            loop.run(saved::saveOrWarn);
         }
+    }
+
+    private Future<Void> closeFile() {
+        return file == null ? Future.succeededFuture() : file.close();
     }
 
     /** @param change returns whether anything has changed */
@@ -271,6 +307,17 @@ public final class LocalServices {
         return saved.save();
     }
 
+    private Future<Void> saveOrWarn(boolean changed) {
+        SavedServicesFile saved = file;
+        if (saved == null) {
+            return Future.succeededFuture();
+        }
+        if (changed) {
+            saved.changed();
+        }
+        return saved.saveOrWarn();
+    }
+
     /** Returns the faults that prevent health checks from running. */
     public ProbeProblems checkProblems() {
         return probes.problems();
@@ -278,20 +325,31 @@ public final class LocalServices {
 
     /**
      * Drains services and completes when the store has recorded it. Fails after 5 s if the store is unavailable; the
-     * write is then retried in the background.
+     * write is then retried in the background. The drain lasts until {@link #undrain}, also across restarts of the agent.
      *
      * @param service null for all services
      */
     public Future<Void> drain(@Nullable String service) {
-        return loop.call(
-                () -> writeDraining(registrations.of(service), DRAIN_REQUESTED).mapEmpty());
+        return requestDrain(
+                service,
+                selected ->
+                        writeDraining(selected, Registration.DRAIN_REQUESTED).mapEmpty());
+    }
+
+    private Future<Void> requestDrain(@Nullable String service, Function<List<Registration>, Future<Void>> drain) {
+        return loop.call(() -> {
+            List<Registration> selected = registrations.of(service);
+            boolean changed = !selected.stream().allMatch(Registration::isDrainRequested);
+            Future<Void> drained = drain.apply(selected);
+            return saveOrWarn(changed).compose(ignored -> drained);
+        });
     }
 
     /**
      * Drains services like {@link #drain}, then waits until this agent's table shows it and the drain delay has passed.
      */
     public Future<Void> drainAndWait(@Nullable String service) {
-        return loop.call(() -> drainAndWait(registrations.of(service), DRAIN_REQUESTED));
+        return requestDrain(service, selected -> drainAndWait(selected, Registration.DRAIN_REQUESTED));
     }
 
     /** @deprecated use {@link #drainAndWait(String)} */
@@ -307,8 +365,10 @@ public final class LocalServices {
      */
     public Future<Void> undrain(@Nullable String service) {
         return loop.call(() -> {
-            registrations.of(service).forEach(Registration::undrain);
-            return Future.succeededFuture();
+            List<Registration> selected = registrations.of(service);
+            boolean changed = selected.stream().anyMatch(Registration::isDrainRequested);
+            selected.forEach(Registration::undrain);
+            return saveOrWarn(changed);
         });
     }
 
@@ -323,7 +383,7 @@ public final class LocalServices {
                 .compose(ignored -> Future.join(
                         registrations.all().stream().map(Registration::stop).toList()))
                 .eventually(probes::close)
-                .onComplete(ignored -> closeFile())
+                .eventually(this::closeFile)
                 .<Void>mapEmpty()
                 .otherwiseEmpty());
     }

@@ -1,7 +1,9 @@
 package dev.rollcall.registry.local;
 
 import dev.rollcall.registry.check.HealthChecks;
+import dev.rollcall.registry.check.PlainText;
 import dev.rollcall.registry.check.Probes;
+import dev.rollcall.registry.check.ReportedStatus;
 import dev.rollcall.registry.local.InstanceReconciler.Goal;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
@@ -14,7 +16,11 @@ import dev.rollcall.registry.port.KeyValue;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,7 +33,10 @@ import org.slf4j.LoggerFactory;
 final class Registration implements InstanceReconciler.Desired {
     private static final Logger LOG = LoggerFactory.getLogger(Registration.class);
 
+    static final String DRAIN_REQUESTED = "drain requested";
+
     private final EventLoopExecutor loop;
+    private final Runnable onReportedStatus;
     private final HostAddresses addresses;
     private final boolean configured;
     private final HealthChecks checks;
@@ -42,8 +51,14 @@ final class Registration implements InstanceReconciler.Desired {
     private boolean started;
     private boolean stopped;
     private @Nullable String drainReason;
+    /** Whether the drain lasts until it is undone. Any other drain ends with the agent. */
+    private boolean drainRequested;
+
     private @Nullable Promise<DrainResult> drainPromise;
     private @Nullable String maintenance;
+    private @Nullable String agentMaintenance;
+    /** Statuses of the TTL checks when {@link #onReportedStatus} last ran. */
+    private List<Status> reportedStatuses = List.of();
     /** Whether the record is deleted until the instance is healthy again. */
     private boolean withdrawn;
 
@@ -51,6 +66,7 @@ final class Registration implements InstanceReconciler.Desired {
      * @param declared the definition; registration waits for its address if {@code addresses} does not know it yet
      * @param configured whether the agent's configuration defines the service
      * @param onCriticalTooLong runs when a check has reached its limit, see {@link CheckDefinition#deregisterAfter}
+     * @param onReportedStatus runs when the status of a TTL check has changed, so that it has to be saved
      */
     Registration(
             EventLoopExecutor loop,
@@ -60,7 +76,9 @@ final class Registration implements InstanceReconciler.Desired {
             HostAddresses addresses,
             ServiceDefinition declared,
             boolean configured,
-            Consumer<Registration> onCriticalTooLong) {
+            Consumer<Registration> onCriticalTooLong,
+            Runnable onReportedStatus) {
+        this.onReportedStatus = onReportedStatus;
         this.loop = loop;
         this.addresses = addresses;
         this.declared = declared;
@@ -85,6 +103,45 @@ final class Registration implements InstanceReconciler.Desired {
         return service() + "/" + id();
     }
 
+    /** Returns {@link #name} as it is before the address of this host is known, from which an id can derive. */
+    String stableName() {
+        return service() + "/" + stableId();
+    }
+
+    private String stableId() {
+        String id = declared.id();
+        return id != null
+                ? id
+                : String.valueOf(declared.at(HostAddresses.UNKNOWN).id());
+    }
+
+    /** Returns the state that outlasts a restart; null if there is none. */
+    @Nullable
+    SavedInstance saved() {
+        Map<String, ReportedStatus> reported = new HashMap<>();
+        // Default check ids contain the id of the instance.
+        checks.reported().forEach((checkId, status) -> reported.put(checkId.replace(id(), stableId()), status));
+        return reported.isEmpty() && !drainRequested && maintenance == null
+                ? null
+                : new SavedInstance(name(), drainRequested, reported);
+    }
+
+    /** Continues with the state of an earlier run, before the first {@link #refresh}. */
+    void resume(SavedInstance earlier) {
+        checks.resume(earlier.checks());
+        reportedStatuses = statuses(earlier.checks());
+        if (earlier.drained()) {
+            drainReason = DRAIN_REQUESTED;
+            drainRequested = true;
+            LOG.warn("{} is still drained and gets no traffic: end that with 'rollcall drain --undo'", service());
+        }
+    }
+
+    private static List<Status> statuses(Map<String, ReportedStatus> reported) {
+        return new TreeMap<>(reported)
+                .values().stream().map(ReportedStatus::status).toList();
+    }
+
     boolean is(String service, String id) {
         return definition.name().equals(service) && id.equals(definition.id());
     }
@@ -107,7 +164,7 @@ final class Registration implements InstanceReconciler.Desired {
                 instance(reconciler.agent()),
                 started,
                 configured,
-                maintenance,
+                maintenanceReason(),
                 reconciler.state(),
                 reconciler.lease().id(),
                 reconciler.lease().remainingSeconds(),
@@ -137,16 +194,20 @@ final class Registration implements InstanceReconciler.Desired {
             reconciler.logNext();
             checks.define(name(), updated.checks());
         }
-        if (started) {
-            statusChanged();
-        } else {
+        if (!started) {
             started = true;
             checks.start();
             reconciler.start();
         }
+        statusChanged();
     }
 
     private void statusChanged() {
+        List<Status> reported = statuses(checks.reported());
+        if (!reported.equals(reportedStatuses)) {
+            reportedStatuses = reported;
+            onReportedStatus.run();
+        }
         withdrawn = withdrawn && !checks.status().getsTraffic();
         updateCriticalTimer();
         reconciler.reconcile();
@@ -155,9 +216,9 @@ final class Registration implements InstanceReconciler.Desired {
     /** The time does not run in maintenance mode, because the operator knows that the instance is not healthy. */
     private void updateCriticalTimer() {
         boolean limited = definition.checks().stream().anyMatch(check -> check.deregisterAfter() != null);
-        Duration limit = maintenance == null ? checks.deregisterAfter() : null;
+        Duration limit = maintenanceReason() == null ? checks.deregisterAfter() : null;
         // After a restart, a check without a result may have been critical for long.
-        boolean known = limit != null || maintenance != null || checks.conclusive();
+        boolean known = limit != null || maintenanceReason() != null || checks.conclusive();
         if (known && (limited || criticalTimer.isRunning())) {
             criticalTimer.update(name(), limit);
         }
@@ -167,6 +228,9 @@ final class Registration implements InstanceReconciler.Desired {
     void withdraw() {
         withdrawn = true;
         LOG.warn("{}: deregistered until it is healthy, critical for too long: {}", name(), checks.reason());
+        if (drainPromise != null) {
+            drainPromise.tryComplete(new DrainResult(0, loop.nanoTime()));
+        }
         reconciler.reconcile();
     }
 
@@ -175,9 +239,14 @@ final class Registration implements InstanceReconciler.Desired {
         return checks.report(checkId, status, output);
     }
 
+    /** Returns the reason of the maintenance mode of this instance, which is independent of that of the agent. */
     @Nullable
     String maintenance() {
         return maintenance;
+    }
+
+    private @Nullable String maintenanceReason() {
+        return maintenance != null ? maintenance : agentMaintenance;
     }
 
     /**
@@ -189,10 +258,26 @@ final class Registration implements InstanceReconciler.Desired {
         boolean changed = !Objects.equals(maintenance, reason);
         if (changed) {
             maintenance = reason;
+            modeChanged();
+        }
+        return changed;
+    }
+
+    /** @param reason of the maintenance mode of the agent; null if it is off */
+    void setAgentMaintenance(@Nullable String reason) {
+        agentMaintenance = reason;
+        modeChanged();
+    }
+
+    private void modeChanged() {
+        if (started) {
             reconciler.logNext();
             statusChanged();
         }
-        return changed;
+    }
+
+    boolean isDrainRequested() {
+        return drainRequested;
     }
 
     /**
@@ -202,14 +287,15 @@ final class Registration implements InstanceReconciler.Desired {
      */
     Future<DrainResult> drain(String reason) {
         drainReason = drainReason == null ? reason : drainReason;
+        drainRequested = drainRequested || reason.equals(DRAIN_REQUESTED);
         Promise<DrainResult> promise = drainPromise;
         if (promise == null) {
             promise = Promise.promise();
             drainPromise = promise;
             reconciler.reconcile();
         }
-        // While another agent owns the id, the store has no record of this agent to drain.
-        return reconciler.state() == RegistrationState.CONFLICT
+        // In these states, the store has no endpoint of this agent to drain.
+        return withdrawn || reconciler.state() == RegistrationState.CONFLICT
                 ? Future.succeededFuture(new DrainResult(0, loop.nanoTime()))
                 : promise.future();
     }
@@ -217,6 +303,7 @@ final class Registration implements InstanceReconciler.Desired {
     /** Cancels draining. */
     void undrain() {
         drainReason = null;
+        drainRequested = false;
         Promise<DrainResult> promise = drainPromise;
         drainPromise = null;
         if (promise != null) {
@@ -239,7 +326,7 @@ final class Registration implements InstanceReconciler.Desired {
     }
 
     private boolean isDraining() {
-        return drainReason != null || maintenance != null;
+        return drainReason != null || maintenanceReason() != null;
     }
 
     @Override
@@ -250,13 +337,14 @@ final class Registration implements InstanceReconciler.Desired {
         if (withdrawn) {
             return Goal.ABSENT;
         }
-        return checks.conclusive() || isDraining() ? Goal.PRESENT : Goal.PRELIMINARY;
+        return checks.conclusive() || checks.failed() || isDraining() ? Goal.PRESENT : Goal.PRELIMINARY;
     }
 
     @Override
     public Instance instance(AgentIdentity agent) {
         Status status = isDraining() ? Status.DRAINING : checks.status();
-        String reason = maintenance != null ? maintenance : drainReason != null ? drainReason : checks.reason();
+        String mode = maintenanceReason();
+        String reason = mode != null ? PlainText.line(mode) : drainReason != null ? drainReason : checks.reason();
         return Instance.of(definition, status, agent)
                 .withDetails(new InstanceDetails(reason, checks.summaries(), definition.consul()));
     }
@@ -264,6 +352,7 @@ final class Registration implements InstanceReconciler.Desired {
     @Override
     public void found(Instance earlier) {
         checks.restore(earlier.details().checks());
+        statusChanged();
     }
 
     @Override

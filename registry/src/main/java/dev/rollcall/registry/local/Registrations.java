@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,6 +31,7 @@ final class Registrations {
     /** Saved maintenance modes of instances whose id is not known yet, because it depends on their address. */
     private final Map<String, String> savedMaintenance = new HashMap<>();
 
+    private @Nullable String agentMaintenance;
     private boolean started;
 
     /** Creates a registration that is not started yet. */
@@ -77,15 +79,50 @@ final class Registrations {
             }
             all.add(factory.create(definition.withChecks(allowed), false));
         }
+        for (Registration registration : all) {
+            SavedInstance earlier = saved.instances().get(registration.stableName());
+            if (earlier == null && !registration.isConfigured()) {
+                earlier = new SavedInstance(registration.name(), false, Map.of());
+            }
+            if (earlier != null) {
+                registration.resume(earlier);
+                registration.setMaintenance(savedMaintenance.remove(earlier.name()));
+            }
+        }
+        setAgentMaintenance(saved.agentMaintenance());
+    }
+
+    @Nullable
+    String agentMaintenance() {
+        return agentMaintenance;
+    }
+
+    /**
+     * Starts or ends the maintenance mode of the agent. Returns whether anything has changed.
+     *
+     * @param reason null to end it
+     */
+    boolean setAgentMaintenance(@Nullable String reason) {
+        if (Objects.equals(agentMaintenance, reason)) {
+            return false;
+        }
+        agentMaintenance = reason;
+        all.forEach(registration -> registration.setAgentMaintenance(reason));
+        return true;
     }
 
     /** Returns what has to be kept for {@link #restore}. */
     SavedServices saved() {
         Map<String, String> maintenance = new HashMap<>(savedMaintenance);
+        Map<String, SavedInstance> instances = new HashMap<>();
         for (Registration registration : all) {
             String reason = registration.maintenance();
             if (reason != null) {
                 maintenance.put(registration.name(), reason);
+            }
+            SavedInstance instance = registration.saved();
+            if (instance != null) {
+                instances.put(registration.stableName(), instance);
             }
         }
         return new SavedServices(
@@ -93,7 +130,9 @@ final class Registrations {
                         .filter(registration -> !registration.isConfigured())
                         .map(Registration::declared)
                         .toList(),
-                maintenance);
+                maintenance,
+                agentMaintenance,
+                instances);
     }
 
     /** Returns all registrations, without the instances that are being deregistered. */
@@ -155,6 +194,7 @@ final class Registrations {
             requireAllowed(named.checks());
             requireRoom(1, named.checks().size());
             Registration added = factory.create(named, false);
+            added.setAgentMaintenance(agentMaintenance);
             all.add(added);
             startAfterDeparture(added, named.name() + "/" + id);
             return true;

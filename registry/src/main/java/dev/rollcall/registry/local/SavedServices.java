@@ -13,24 +13,40 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the agent keeps across restarts: the services that were registered at runtime, and maintenance modes.
+ * What the agent keeps across restarts: the services that were registered at runtime, maintenance modes, drains and
+ * the statuses of TTL checks. Fields that not every release writes are optional.
  *
  * @param maintenance reason by service and id, for example {@code web/web-1}
+ * @param agentMaintenance reason of the maintenance mode of the whole agent; null if it is off
+ * @param instances by {@link Registration#stableName}
  */
-record SavedServices(List<ServiceDefinition> services, Map<String, String> maintenance) {
-    static final SavedServices NONE = new SavedServices(List.of(), Map.of());
+record SavedServices(
+        List<ServiceDefinition> services,
+        Map<String, String> maintenance,
+        @Nullable String agentMaintenance,
+        Map<String, SavedInstance> instances) {
+    static final SavedServices NONE = new SavedServices(List.of(), Map.of(), null, Map.of());
 
     private static final int VERSION = 1;
 
     SavedServices {
         services = List.copyOf(services);
         maintenance = Map.copyOf(maintenance);
+        instances = Map.copyOf(instances);
+    }
+
+    /** Returns the state with later reports, see {@link SavedInstance#renewedBy}. */
+    SavedServices renewedBy(Map<String, SavedInstance> later) {
+        Map<String, SavedInstance> renewed = new HashMap<>(instances);
+        renewed.replaceAll((key, saved) -> saved.renewedBy(later.getOrDefault(key, saved)));
+        return new SavedServices(services, maintenance, agentMaintenance, renewed);
     }
 
     String encode() {
@@ -42,6 +58,8 @@ record SavedServices(List<ServiceDefinition> services, Map<String, String> maint
                 .put("version", VERSION)
                 .put("services", array)
                 .put("maintenance", reasons)
+                .put("agentMaintenance", agentMaintenance)
+                .put("instances", SavedInstance.encode(instances))
                 .encodePrettily();
     }
 
@@ -57,7 +75,11 @@ record SavedServices(List<ServiceDefinition> services, Map<String, String> maint
             for (JsonObject service : objects(json, "services")) {
                 services.add(decode(service));
             }
-            return new SavedServices(services, texts(json, "maintenance"));
+            return new SavedServices(
+                    services,
+                    texts(json, "maintenance"),
+                    json.getString("agentMaintenance"),
+                    SavedInstance.decodeAll(json.getJsonObject("instances", new JsonObject())));
         } catch (DecodeException | ClassCastException | NullPointerException | IllegalArgumentException malformed) {
             // JsonObject reports nulls and values of the wrong type with these exceptions.
             throw new InvalidServiceException("it is not valid: " + malformed.getMessage());
@@ -115,6 +137,8 @@ record SavedServices(List<ServiceDefinition> services, Map<String, String> maint
                 .put("timeoutMs", check.timeout().toMillis())
                 .put("rise", check.rise())
                 .put("fall", check.fall())
+                .put("refusedIsCritical", check.refusedIsCritical())
+                .put("warnAfter", check.warnAfter())
                 .put("initialStatus", check.initialStatus().text())
                 .put("deregisterAfterMs", deregisterAfter == null ? null : deregisterAfter.toMillis());
     }
@@ -129,6 +153,8 @@ record SavedServices(List<ServiceDefinition> services, Map<String, String> maint
                 .timeout(Duration.ofMillis(json.getLong("timeoutMs")))
                 .rise(json.getInteger("rise"))
                 .fall(json.getInteger("fall"))
+                .refusedIsCritical(json.getBoolean("refusedIsCritical", false))
+                .warnAfter(json.getInteger("warnAfter", 0))
                 .initialStatus(Status.parse(json.getString("initialStatus")))
                 .deregisterAfter(deregisterAfterMs == null ? null : Duration.ofMillis(deregisterAfterMs))
                 .build();

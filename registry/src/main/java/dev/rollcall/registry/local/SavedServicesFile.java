@@ -33,12 +33,14 @@ final class SavedServicesFile {
     private final EventLoopExecutor loop;
     private final Path path;
     private final Supplier<SavedServices> content;
+    private final ReportsFile reports;
     private final List<Waiter> waiters = new ArrayList<>();
     /** Number of changes so far, and the number at the last successful save. */
     private long changes;
 
     private long savedChanges;
     private boolean saving;
+    private boolean failureLogged;
     /** The open lock file; holds the lock until it is closed. */
     private volatile @Nullable FileChannel lock;
 
@@ -50,6 +52,10 @@ final class SavedServicesFile {
         this.loop = loop;
         this.path = path;
         this.content = content;
+        this.reports = new ReportsFile(
+                loop,
+                path.resolveSibling(path.getFileName() + ".reports"),
+                () -> content.get().instances());
     }
 
     /**
@@ -67,7 +73,7 @@ final class SavedServicesFile {
             return SavedServices.NONE;
         }
         try {
-            return SavedServices.decode(Files.readString(path));
+            return SavedServices.decode(Files.readString(path)).renewedBy(reports.read());
         } catch (IOException | InvalidServiceException damaged) {
             Path aside = path.resolveSibling(path.getFileName() + ".damaged");
             try {
@@ -107,8 +113,14 @@ final class SavedServicesFile {
         lock = channel;
     }
 
-    /** Releases the lock. No save may follow. */
-    void close() {
+    /** Writes what is pending and releases the lock. No save may follow. Never fails. */
+    Future<Void> close() {
+        return Future.join(saveOrWarn(), reports.flush())
+                .onComplete(ignored -> unlock())
+                .mapEmpty();
+    }
+
+    private void unlock() {
         FileChannel open = lock;
         if (open != null) {
             try {
@@ -122,6 +134,24 @@ final class SavedServicesFile {
     /** Records a change, which the next {@link #save} writes. */
     void changed() {
         changes++;
+    }
+
+    /** Records a report that has renewed the TTL of a check; it needs no {@link #save}. */
+    void renewed() {
+        if (lock != null) {
+            reports.renewed();
+        }
+    }
+
+    /** Like {@link #save}, but logs a failure: drains and reports also work without a writable data directory. */
+    Future<Void> saveOrWarn() {
+        return save().onSuccess(ignored -> failureLogged = false).otherwise(cause -> {
+            if (!failureLogged) {
+                failureLogged = true;
+                LOG.warn("a restart of the agent loses drains and the statuses of TTL checks: {}", cause.getMessage());
+            }
+            return null;
+        });
     }
 
     /** Completes when all changes so far are on disk; at once if they already are. */

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param initialStatus status before the first result: starting, passing, warning or critical
  * @param deregisterAfter how long the check may be critical or starting before the instance is deregistered; null for
  *     ever
+ * @param refusedIsCritical whether one refused connection counts as {@code fall} failures
+ * @param warnAfter consecutive failures that change the status from passing to warning; 0 for none
  */
 @SuppressWarnings("InlineMeSuggester")
 public record CheckDefinition(
@@ -28,7 +30,9 @@ public record CheckDefinition(
         int rise,
         int fall,
         Status initialStatus,
-        @Nullable Duration deregisterAfter) {
+        @Nullable Duration deregisterAfter,
+        boolean refusedIsCritical,
+        int warnAfter) {
     public static final Duration DEFAULT_INTERVAL = Duration.ofSeconds(2);
     public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(1);
     /** Commands take longer to start than a connection. */
@@ -68,6 +72,10 @@ public record CheckDefinition(
         requireDuration("check timeout", timeout);
         requireCount("check rise", rise);
         requireCount("check fall", fall);
+        if (warnAfter < 0 || warnAfter > fall) {
+            throw new InvalidServiceException("a check cannot warn after " + warnAfter
+                    + " failures: use at most the number after which it is critical, " + fall);
+        }
         if (initialStatus == Status.DRAINING) {
             throw new InvalidServiceException(
                     "the initial status of a check cannot be draining: use starting, passing, warning or critical");
@@ -78,6 +86,33 @@ public record CheckDefinition(
             throw new InvalidServiceException(
                     "deregister-after of " + deregisterAfter.toSeconds() + "s is out of range: use 1m to 720h");
         }
+    }
+
+    /** Creates a check without a warning after failures. Unless {@code fall} is the default, it counts refusals too. */
+    public CheckDefinition(
+            String id,
+            String name,
+            String notes,
+            CheckAction action,
+            Duration interval,
+            Duration timeout,
+            int rise,
+            int fall,
+            Status initialStatus,
+            @Nullable Duration deregisterAfter) {
+        this(
+                id,
+                name,
+                notes,
+                action,
+                interval,
+                timeout,
+                rise,
+                fall,
+                initialStatus,
+                deregisterAfter,
+                fall == DEFAULT_FALL,
+                0);
     }
 
     /**
@@ -136,6 +171,8 @@ public record CheckDefinition(
                 .timeout(timeout)
                 .rise(rise)
                 .fall(fall)
+                .refusedIsCritical(refusedIsCritical)
+                .warnAfter(warnAfter)
                 .initialStatus(initialStatus)
                 .deregisterAfter(deregisterAfter);
     }
@@ -203,6 +240,8 @@ public record CheckDefinition(
         private Duration timeout;
         private int rise = DEFAULT_RISE;
         private int fall = DEFAULT_FALL;
+        private boolean refusedIsCritical = true;
+        private int warnAfter;
         private Status initialStatus = Status.STARTING;
         private @Nullable Duration deregisterAfter;
 
@@ -246,8 +285,19 @@ public record CheckDefinition(
             return this;
         }
 
+        /** Sets the number of failures until the check is critical. A refused connection then counts as one of them. */
         public Builder fall(int newFall) {
             fall = newFall;
+            return refusedIsCritical(false);
+        }
+
+        public Builder refusedIsCritical(boolean atOnce) {
+            refusedIsCritical = atOnce;
+            return this;
+        }
+
+        public Builder warnAfter(int failures) {
+            warnAfter = failures;
             return this;
         }
 
@@ -287,7 +337,18 @@ public record CheckDefinition(
 
         public CheckDefinition build() {
             return new CheckDefinition(
-                    id, name, notes, action, interval, timeout, rise, fall, initialStatus, deregisterAfter);
+                    id,
+                    name,
+                    notes,
+                    action,
+                    interval,
+                    timeout,
+                    rise,
+                    fall,
+                    initialStatus,
+                    deregisterAfter,
+                    refusedIsCritical,
+                    warnAfter);
         }
     }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.registry.Registry;
+import dev.rollcall.registry.check.ReportedStatus;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.VertxHosts;
@@ -158,6 +159,8 @@ class SavedServicesTest {
                         .id("http")
                         .name("n")
                         .notes("o")
+                        .fall(5)
+                        .warnAfter(2)
                         .deregisterAfter(Duration.ofHours(1))
                         .initialStatus(Status.CRITICAL)
                         .build())
@@ -169,7 +172,13 @@ class SavedServicesTest {
                 .check(CheckDefinition.of(new CheckAction.Ttl(Duration.ofMillis(1500)))
                         .build())
                 .build();
-        SavedServices saved = new SavedServices(List.of(all), Map.of("web/1", "disk"));
+        SavedServices saved = new SavedServices(
+                List.of(all),
+                Map.of("web/1", "disk"),
+                "kernel",
+                Map.of(
+                        "web/0",
+                        new SavedInstance("web/1", true, Map.of("c", new ReportedStatus(Status.WARNING, "slow", 7)))));
         assertEquals(saved, SavedServices.decode(saved.encode()));
     }
 

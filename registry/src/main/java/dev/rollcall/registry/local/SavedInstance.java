@@ -1,0 +1,74 @@
+package dev.rollcall.registry.local;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.rollcall.registry.check.ReportedStatus;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.Status;
+import io.vertx.core.json.JsonObject;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The state of one instance that outlasts a restart of the agent. It is saved under {@link Registration#stableName}.
+ *
+ * @param name service and id at the time of the save, under which its maintenance mode is saved
+ * @param drained whether a drain was requested and not undone
+ * @param checks state of the TTL checks, by check id
+ */
+record SavedInstance(String name, boolean drained, Map<String, ReportedStatus> checks) {
+    SavedInstance {
+        checks = Map.copyOf(checks);
+    }
+
+    /** Returns the state with the later reports of {@code other} that have the same status. */
+    SavedInstance renewedBy(SavedInstance other) {
+        Map<String, ReportedStatus> renewed = new HashMap<>(checks);
+        renewed.replaceAll((id, saved) -> {
+            ReportedStatus later = other.checks.getOrDefault(id, saved);
+            return later.status() == saved.status() && later.atMs() >= saved.atMs() ? later : saved;
+        });
+        return new SavedInstance(name, drained, renewed);
+    }
+
+    static JsonObject encode(Map<String, SavedInstance> instances) {
+        JsonObject json = new JsonObject();
+        new TreeMap<>(instances).forEach((key, instance) -> json.put(key, instance.encode()));
+        return json;
+    }
+
+    private JsonObject encode() {
+        JsonObject reports = new JsonObject();
+        new TreeMap<>(checks)
+                .forEach((id, report) -> reports.put(
+                        id,
+                        new JsonObject()
+                                .put("status", report.status().text())
+                                .put("output", report.output())
+                                .put("atMs", report.atMs())));
+        return new JsonObject().put("name", name).put("drained", drained).put("checks", reports);
+    }
+
+    /** @throws RuntimeException if a field is missing or invalid */
+    static Map<String, SavedInstance> decodeAll(JsonObject json) {
+        Map<String, SavedInstance> instances = new HashMap<>();
+        json.fieldNames().forEach(key -> instances.put(key, decode(json.getJsonObject(key))));
+        return instances;
+    }
+
+    private static SavedInstance decode(JsonObject json) {
+        Map<String, ReportedStatus> checks = new HashMap<>();
+        JsonObject reports = json.getJsonObject("checks");
+        for (String id : reports.fieldNames()) {
+            JsonObject report = reports.getJsonObject(id);
+            Status status = Status.parse(report.getString("status"));
+            if (!status.getsTraffic() && status != Status.CRITICAL) {
+                throw new InvalidServiceException("check " + id + " cannot be " + status.text());
+            }
+            checks.put(
+                    id, new ReportedStatus(status, requireNonNull(report.getString("output")), report.getLong("atMs")));
+        }
+        return new SavedInstance(requireNonNull(json.getString("name")), json.getBoolean("drained"), checks);
+    }
+}

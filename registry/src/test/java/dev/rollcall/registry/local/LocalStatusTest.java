@@ -1,0 +1,391 @@
+package dev.rollcall.registry.local;
+
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.registry.check.CheckResult;
+import dev.rollcall.registry.check.CheckResult.Outcome;
+import dev.rollcall.registry.check.Probe;
+import dev.rollcall.registry.check.Probes;
+import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.fixture.VertxHosts;
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.CheckAction;
+import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.table.EndpointTable;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The status of a local instance over time and across restarts of its agent, with a manual clock. */
+class LocalStatusTest {
+    private static final Vertx VERTX = Vertx.vertx();
+    private static final String ENDPOINT = "rollcall/endpoints/web/web-1";
+
+    @TempDir
+    Path directory;
+
+    private final InMemoryKeyValue store = new InMemoryKeyValue(VERTX);
+    private List<ServiceDefinition> configured = List.of();
+    private CheckResult probed = new CheckResult(Outcome.REFUSED, "connection refused");
+    private ManualScheduler clock = new ManualScheduler(1_000_000_000_000L);
+    private int run;
+
+    @SuppressWarnings("NullAway.Init")
+    private LocalServices services;
+
+    @AfterAll
+    static void close() {
+        Await.value(VERTX.close());
+    }
+
+    @Test
+    void failedTtlCheckStaysCriticalAfterRestart() throws IOException {
+        register(ttl().initialStatus(Status.PASSING));
+        report(Status.CRITICAL, "disk full");
+        restartAfter(ofSeconds(30));
+        assertEquals(Status.CRITICAL, instance().status());
+        assertEquals("ttl 600s: disk full", instance().details().reason());
+        assertEquals("disk full", local().checks().get(0).output());
+    }
+
+    @Test
+    void passingTtlCheckKeepsRestOfItsTtl() throws IOException {
+        register(ttl().initialStatus(Status.CRITICAL));
+        report(Status.PASSING, "");
+        clock.advance(ofMinutes(5));
+        report(Status.PASSING, "");
+        restartAfter(ofMinutes(3));
+        clock.advance(ofSeconds(419));
+        assertEquals(Status.PASSING, instance().status());
+        clock.advance(ofSeconds(2));
+        assertEquals(Status.CRITICAL, instance().status());
+    }
+
+    @Test
+    void ttlEndsWhileAgentIsStopped() throws IOException {
+        register(ttl().initialStatus(Status.PASSING));
+        restartAfter(ofMinutes(11));
+        assertEquals(Status.CRITICAL, instance().status());
+        restartAfter(ofMinutes(-11));
+        assertEquals(Status.CRITICAL, instance().status(), "also if the clock is set back");
+    }
+
+    @Test
+    void reportsOfSameStatusDoNotReplaceFile() throws IOException {
+        register(ttl().initialStatus(Status.PASSING));
+        Files.delete(file());
+        int before = clock.blockingTasks();
+        for (int i = 0; i < 100; i++) {
+            report(Status.PASSING, "report " + i);
+            clock.advance(Duration.ofMillis(20));
+        }
+        assertFalse(Files.exists(file()));
+        assertTrue(clock.blockingTasks() - before <= 3, "at most one write a second");
+    }
+
+    @Test
+    void damagedTimesOfReportsShortenTtl() throws IOException {
+        register(ttl().initialStatus(Status.PASSING));
+        clock.advance(ofMinutes(5));
+        report(Status.PASSING, "");
+        Files.writeString(file().resolveSibling("services.json.reports"), "{\"web/");
+        restartAfter(ofMinutes(4));
+        assertEquals(Status.PASSING, instance().status());
+        clock.advance(ofSeconds(61));
+        assertEquals(Status.CRITICAL, instance().status());
+    }
+
+    /** The ids of the instance and of its check derive from the address. */
+    @Test
+    void configuredServiceKeepsStatusAndMaintenanceAtAnotherAddress() throws IOException {
+        configured =
+                List.of(ServiceDefinition.named("web").port(80).check(ttl()).build());
+        start();
+        services.setHostAddress("10.0.0.1");
+        report(Status.WARNING, "slow");
+        value(services.setMaintenance("web", instance().id(), true, "new disk"));
+        restartAfter(ofSeconds(30));
+        services.setHostAddress("10.0.0.2");
+        assertEquals(Status.DRAINING, instance().status());
+        value(services.setMaintenance("web", instance().id(), false, ""));
+        assertEquals(Status.WARNING, instance().status());
+    }
+
+    @Test
+    void reportBeforeAddressIsKnownCounts() {
+        configured = List.of(ServiceDefinition.named("web")
+                .port(80)
+                .check(ttl().initialStatus(Status.PASSING))
+                .build());
+        start();
+        report(Status.CRITICAL, "");
+        services.setHostAddress("10.0.0.1");
+        assertEquals(Status.CRITICAL, instance().status());
+    }
+
+    @Test
+    void initialStatusOfProbedCheckDoesNotApplyAfterRestart() throws IOException {
+        register(tcp().initialStatus(Status.PASSING).fall(10));
+        clock.advance(ofSeconds(30));
+        restartAfter(ofSeconds(30));
+        assertFalse(instance().isEndpoint());
+        clock.advance(ofSeconds(1));
+        assertEquals(Status.CRITICAL, instance().status());
+    }
+
+    @Test
+    void healthyServiceNeedsOnePassAfterRestart() throws IOException {
+        probed = new CheckResult(Outcome.PASS, "connected");
+        register(tcp().initialStatus(Status.CRITICAL).rise(5).interval(ofMinutes(10)));
+        restartAfter(ofSeconds(1));
+        clock.advance(ofSeconds(1));
+        assertEquals(Status.PASSING, instance().status());
+    }
+
+    @Test
+    void failedCheckReplacesRecordOfEarlierRunAlthoughAnotherHasNoResult() throws IOException {
+        start();
+        value(services.register(
+                web().check(ttl().initialStatus(Status.PASSING))
+                        .check(tcp().initialStatus(Status.PASSING))
+                        .build(),
+                false));
+        await("an endpoint", () -> store.get(ENDPOINT) != null);
+        restartAfter(ofMinutes(11));
+        await("no endpoint", () -> store.get(ENDPOINT) == null);
+    }
+
+    @Test
+    void drainLastsUntilItIsUndone() throws IOException {
+        configured = List.of(web().withoutPortCheck().build());
+        start();
+        value(services.drain(null));
+        restartAfter(ofSeconds(30));
+        assertEquals(Status.DRAINING, instance().status());
+        value(services.undrain(null));
+        restartAfter(ofSeconds(30));
+        assertEquals(Status.PASSING, instance().status());
+    }
+
+    @Test
+    void drainOfStoppingAgentEndsWithIt() throws IOException {
+        register(ttl().initialStatus(Status.PASSING));
+        await("an endpoint", () -> store.get(ENDPOINT) != null);
+        report(Status.PASSING, "");
+        clock.advance(Duration.ofMillis(500));
+        report(Status.PASSING, "last");
+        value(services.stop());
+        restartAfter(ofSeconds(30));
+        assertEquals(Status.PASSING, instance().status());
+        assertEquals("last", local().checks().get(0).output());
+    }
+
+    @Test
+    void drainAndReportSucceedWithoutWritableDirectory() throws IOException {
+        Files.createFile(directory.resolve("run0"));
+        configured = List.of(web().check(ttl()).build());
+        start();
+        report(Status.PASSING, "");
+        value(services.drain(null));
+        assertEquals(Status.DRAINING, instance().status());
+    }
+
+    @Test
+    void drainOfWithdrawnServiceSucceeds() {
+        configured = List.of(web().check(tcp().deregisterAfter(ofMinutes(1))).build());
+        start();
+        clock.advance(ofSeconds(62));
+        value(services.drainAndWait(null));
+        assertNull(store.get(ENDPOINT));
+    }
+
+    @Test
+    void maintenanceOfAgentAndOfInstanceAreIndependent() throws IOException {
+        start();
+        value(services.setAgentMaintenance(true, "new kernel"));
+        value(services.register(web().withoutPortCheck().build(), false));
+        assertEquals("new kernel", instance().details().reason(), "it applies to later registrations");
+        value(services.setMaintenance("web", "web-1", true, "new disk"));
+        value(services.setAgentMaintenance(false, ""));
+        assertEquals("new disk", instance().details().reason());
+        value(services.setAgentMaintenance(true, "new kernel"));
+        value(services.setMaintenance("web", "web-1", false, ""));
+        restartAfter(ofSeconds(30));
+        assertEquals(Status.DRAINING, instance().status());
+        value(services.setAgentMaintenance(false, ""));
+        assertEquals(Status.PASSING, instance().status());
+    }
+
+    @Test
+    void failuresWarnBeforeTheyAreCritical() {
+        register(tcp().initialStatus(Status.PASSING).warnAfter(2).fall(4).interval(ofSeconds(1)));
+        clock.advance(Duration.ofMillis(500));
+        for (Status expected : List.of(Status.PASSING, Status.WARNING, Status.WARNING, Status.CRITICAL)) {
+            assertEquals(expected, instance().status());
+            clock.advance(ofSeconds(1));
+        }
+    }
+
+    @Test
+    void explicitFallCountsRefusedConnections() throws IOException {
+        probed = new CheckResult(Outcome.PASS, "connected");
+        register(tcp().fall(10).interval(ofSeconds(1)));
+        restartAfter(ofSeconds(1));
+        clock.advance(Duration.ofMillis(500));
+        probed = new CheckResult(Outcome.REFUSED, "connection refused");
+        clock.advance(ofSeconds(9));
+        assertEquals(Status.PASSING, instance().status());
+        clock.advance(ofSeconds(1));
+        assertEquals(Status.CRITICAL, instance().status());
+    }
+
+    @Test
+    void checkThatNeverPassedHasReasonAndIsCriticalAfterOneMinute() {
+        register(tcp());
+        clock.advance(ofSeconds(59));
+        assertEquals(Status.STARTING, instance().status());
+        assertEquals("10.0.0.1:80: connection refused", instance().details().reason());
+        clock.advance(ofSeconds(2));
+        assertEquals(Status.CRITICAL, instance().status());
+        assertEquals(Status.CRITICAL, instance().details().checks().get(0).status());
+        probed = new CheckResult(Outcome.PASS, "connected");
+        clock.advance(ofSeconds(2));
+        assertEquals(Status.PASSING, instance().status(), "the first pass is enough");
+    }
+
+    @Test
+    void checkThatCannotRunHasReason() {
+        probed = new CheckResult(Outcome.INCONCLUSIVE, "cannot read CA file");
+        register(tcp());
+        clock.advance(ofSeconds(61));
+        assertEquals(Status.CRITICAL, instance().status());
+        assertEquals("10.0.0.1:80: cannot read CA file", instance().details().reason());
+    }
+
+    @Test
+    void checkThatBeginsAsCriticalHasReason() {
+        register(tcp().initialStatus(Status.CRITICAL));
+        clock.advance(ofSeconds(1));
+        assertEquals("10.0.0.1:80: connection refused", instance().details().reason());
+    }
+
+    @Test
+    void controlCharactersDoNotReachRecord() {
+        String text = "a\u001b[2J\u009b\u202eb";
+        String escaped = "a\\u001b[2J\\u009b\\u202eb";
+        register(ttl().name(text).notes(text + "\nmore"));
+        report(Status.CRITICAL, text);
+        assertEquals("ttl 600s: a [2J b", instance().details().reason());
+        assertEquals(escaped, instance().details().checks().get(0).name());
+        assertEquals(escaped + "\nmore", local().checks().get(0).description().notes());
+        value(services.setMaintenance("web", "web-1", true, text + "\nINFO forged"));
+        assertEquals(escaped + "\\u000aINFO forged", instance().details().reason());
+    }
+
+    /** Half of a surrogate pair has no UTF-8 form, so the store would never have the record that the agent wants. */
+    @Test
+    void reasonIsNotCutWithinCharacter() {
+        register(ttl());
+        report(Status.CRITICAL, "x".repeat(255) + "😀");
+        assertEquals(
+                "ttl 600s: " + "x".repeat(255) + "...", instance().details().reason());
+    }
+
+    private static CheckDefinition.Builder ttl() {
+        return CheckDefinition.of(new CheckAction.Ttl(ofMinutes(10)));
+    }
+
+    private static CheckDefinition.Builder tcp() {
+        return CheckDefinition.tcp("10.0.0.1:80");
+    }
+
+    private static ServiceDefinition.Builder web() {
+        return ServiceDefinition.named("web").id("web-1").address("10.0.0.1").port(80);
+    }
+
+    private void register(CheckDefinition.Builder check) {
+        start();
+        value(services.register(web().check(check).build(), false));
+    }
+
+    private void report(Status status, String output) {
+        value(services.report("web", instance().id(), local().checks().get(0).id(), status, output));
+    }
+
+    private Path file() {
+        return directory.resolve("run" + run).resolve("services.json");
+    }
+
+    private void start() {
+        EndpointTable table = new EndpointTable(VERTX, store);
+        table.start();
+        services = new LocalServices(
+                new EventLoopExecutor(VERTX, clock),
+                store,
+                loop -> new Probes(loop, new VertxHosts()) {
+                    @Override
+                    public Probe of(CheckDefinition check) {
+                        return () -> Future.succeededFuture(probed);
+                    }
+                },
+                new AgentIdentity("n1", run + 1),
+                table,
+                new LocalServicesOptions(configured, Duration.ZERO, file(), false));
+        services.start();
+        clock.runTasks();
+    }
+
+    /** Abandons the agent, like SIGKILL, and starts one with a copy of its files. */
+    private void restartAfter(Duration downtime) throws IOException {
+        clock.runTasks();
+        Path before = Files.createDirectories(directory.resolve("run" + run));
+        run++;
+        Path after = Files.createDirectories(directory.resolve("run" + run));
+        try (Stream<Path> files = Files.list(before)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, after.resolve(file.getFileName()));
+            }
+        }
+        clock = new ManualScheduler(clock.currentTimeMillis() + downtime.toMillis());
+        start();
+    }
+
+    private LocalService local() {
+        return value(services.list()).get(0);
+    }
+
+    private Instance instance() {
+        return local().instance();
+    }
+
+    private <T> T value(Future<T> future) {
+        await("a result", future::isComplete);
+        return Await.value(future);
+    }
+
+    private void await(String what, BooleanSupplier condition) {
+        Await.until(what, () -> {
+            clock.runTasks();
+            return condition.getAsBoolean();
+        });
+    }
+}
