@@ -1,5 +1,6 @@
 package dev.rollcall.registry.model;
 
+import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Map;
 
@@ -98,6 +99,26 @@ public record Instance(
     /** Whether the instance may receive traffic. */
     public boolean isEndpoint() {
         return status.getsTraffic();
+    }
+
+    /**
+     * Returns the weight in the current status, 0 to 65535. It differs from {@link #weight} in status {@code warning}, if the
+     * instance was registered with Consul's {@code Weights}, whose 1 is the default weight.
+     */
+    public int effectiveWeight() {
+        if (status == Status.WARNING
+                && !details.consul().isEmpty()
+                && new JsonObject(details.consul()).getValue("weights") instanceof JsonObject weights
+                && weights.getValue("Warning") instanceof Number warning) {
+            long scaled = (long) warning.intValue() * ServiceDefinition.DEFAULT_WEIGHT;
+            return (int) Math.max(0, Math.min(scaled, ServiceLimits.MAX_WEIGHT));
+        }
+        return weight;
+    }
+
+    /** Returns an estimate of the memory that the instance takes in a table. Reads all its texts. */
+    public long heapBytes() {
+        return Footprint.of(this);
     }
 
     /** Creates an instance. The methods set the components of the same name. */

@@ -10,11 +10,30 @@ import java.util.List;
  *     empty for none
  * @param checks status of each health check. Output is not included, because it changes with each probe
  * @param consul attributes that only the Consul API knows, as a JSON object; empty for none
+ * @param agentAddress host name or IP address of the agent that wrote the record; empty if it is unknown
  */
-public record InstanceDetails(String reason, List<CheckSummary> checks, String consul) {
+public record InstanceDetails(String reason, List<CheckSummary> checks, String consul, String agentAddress) {
     public static final InstanceDetails NONE = new InstanceDetails("", List.of(), "");
 
     public InstanceDetails {
         checks = List.copyOf(checks);
+        if (!agentAddress.isEmpty()) {
+            agentAddress = HostPort.requireHost("agent address", agentAddress);
+        }
+    }
+
+    /** Creates details without the address of the agent. */
+    public InstanceDetails(String reason, List<CheckSummary> checks, String consul) {
+        this(reason, checks, consul, "");
+    }
+
+    /** Returns the details with another reason. */
+    public InstanceDetails withReason(String newReason) {
+        return new InstanceDetails(newReason, checks, consul, agentAddress);
+    }
+
+    /** Returns the details with another address of the agent; empty for none. */
+    public InstanceDetails withAgentAddress(String host) {
+        return new InstanceDetails(reason, checks, consul, host);
     }
 }

@@ -3,10 +3,8 @@ package dev.rollcall.registry.model;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 
 /**
@@ -19,6 +17,8 @@ public final class InstanceRecord {
 
     /** Key prefix of endpoints: the instances that may receive traffic. gRPC naming resolvers read it. */
     public static final String ENDPOINTS = "rollcall/endpoints/";
+
+    private static final int MAX_CHARACTERS = 1 << 20;
 
     private InstanceRecord() {}
 
@@ -34,14 +34,15 @@ public final class InstanceRecord {
 
     /** Encodes the complete record. */
     public static JsonObject encode(Instance instance) {
-        JsonObject record = publicView(instance)
-                .put("ttl", instance.ttlSeconds())
-                .put(
-                        "agent",
-                        new JsonObject()
-                                .put("id", instance.agent().id())
-                                .put("epoch", instance.agent().epoch()));
         InstanceDetails details = instance.details();
+        JsonObject agent = new JsonObject()
+                .put("id", instance.agent().id())
+                .put("epoch", instance.agent().epoch());
+        if (!details.agentAddress().isEmpty()) {
+            agent.put("address", details.agentAddress());
+        }
+        JsonObject record =
+                publicView(instance).put("ttl", instance.ttlSeconds()).put("agent", agent);
         if (!details.reason().isEmpty()) {
             record.put("reason", details.reason());
         }
@@ -64,21 +65,6 @@ public final class InstanceRecord {
                 .put("name", check.name())
                 .put("type", check.type())
                 .put("status", check.status().text());
-    }
-
-    private static InstanceDetails decodeDetails(JsonObject json) {
-        JsonObject consul = json.getJsonObject("consul");
-        JsonArray array = json.getJsonArray("checks", new JsonArray());
-        List<CheckSummary> checks = new ArrayList<>(array.size());
-        for (int i = 0; i < array.size(); i++) {
-            JsonObject check = array.getJsonObject(i);
-            checks.add(new CheckSummary(
-                    check.getString("id", ""),
-                    check.getString("name", ""),
-                    check.getString("type", ""),
-                    Status.parse(check.getString("status", ""))));
-        }
-        return new InstanceDetails(json.getString("reason", ""), checks, consul == null ? "" : consul.encode());
     }
 
     /** Encodes the record without agent and TTL, as lookup responses contain it. */
@@ -114,30 +100,24 @@ public final class InstanceRecord {
      * Decodes a record. Any client can write to the store, so every field is validated. Unknown fields are ignored,
      * because a later version may add them.
      *
-     * @throws InvalidServiceException if the value is not an instance record, or its service and id do not match the
-     *     key
+     * @throws InvalidServiceException if the value is not an instance record, exceeds the limits of a registration, or its
+     *     service and id do not match the key
      */
     public static Instance decode(String key, String value) {
+        if (value.length() > MAX_CHARACTERS) {
+            throw new InvalidServiceException(
+                    "record " + key + " is larger than " + MAX_CHARACTERS + " bytes, which no registration can be");
+        }
         Instance instance;
         try {
-            JsonObject json = new JsonObject(value);
-            JsonObject agent = json.getJsonObject("agent", new JsonObject());
-            instance = Instance.builder(
-                            json.getString("service", ""),
-                            json.getString("id", ""),
-                            new AgentIdentity(agent.getString("id", ""), agent.getLong("epoch", 0L)))
-                    .address(json.getString("address", ""), json.getInteger("port", 0))
-                    .status(Status.parse(json.getString("status", "")))
-                    .zone(json.getString("zone", ""))
-                    .tags(texts(json.getJsonArray("tags", new JsonArray())))
-                    .meta(textMap(json.getJsonObject("meta", new JsonObject())))
-                    .weight(json.getInteger("weight", ServiceDefinition.DEFAULT_WEIGHT))
-                    .ttlSeconds(json.getInteger("ttl", ServiceDefinition.DEFAULT_TTL_SECONDS))
-                    .details(decodeDetails(json))
-                    .build();
-        } catch (DecodeException | ClassCastException | NullPointerException malformed) {
-            // JsonObject reports nulls and values of the wrong type with these exceptions.
-            throw new InvalidServiceException("record " + key + " is not a valid instance record");
+            JsonSize.require("it", value);
+            instance = RecordDecoder.decode(new JsonObject(value));
+        } catch (InvalidServiceException invalid) {
+            throw new InvalidServiceException(
+                    "record " + key + " is not a valid instance record: " + invalid.getMessage());
+        } catch (DecodeException malformed) {
+            throw new InvalidServiceException(
+                    "record " + key + " is not a valid instance record: it is no JSON object");
         }
         if (!key.equals(instanceKey(instance.service(), instance.id()))) {
             throw new InvalidServiceException("record " + key + " does not match its key: it contains "
@@ -148,28 +128,12 @@ public final class InstanceRecord {
 
     /** Returns an unmodifiable copy that keeps the order, so that equal maps encode to equal JSON. */
     static Map<String, String> ordered(Map<String, String> meta) {
-        return Collections.unmodifiableMap(new LinkedHashMap<>(meta));
+        return meta.isEmpty() ? Collections.emptyMap() : Collections.unmodifiableMap(new LinkedHashMap<>(meta));
     }
 
     private static JsonObject json(Map<String, String> meta) {
         JsonObject json = new JsonObject();
         meta.forEach(json::put);
         return json;
-    }
-
-    private static List<String> texts(JsonArray array) {
-        List<String> texts = new ArrayList<>(array.size());
-        for (int i = 0; i < array.size(); i++) {
-            texts.add(array.getString(i));
-        }
-        return texts;
-    }
-
-    private static Map<String, String> textMap(JsonObject object) {
-        Map<String, String> map = new LinkedHashMap<>();
-        for (String key : object.fieldNames()) {
-            map.put(key, object.getString(key));
-        }
-        return map;
     }
 }

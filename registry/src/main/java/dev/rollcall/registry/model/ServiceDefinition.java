@@ -44,14 +44,8 @@ public record ServiceDefinition(
     public static final int MIN_TTL_SECONDS = 2;
     public static final int MAX_TTL_SECONDS = 86_400;
 
-    private static final int MAX_WEIGHT = 65_535;
-    private static final int MAX_TAGS = 64;
-    private static final int MAX_META = 64;
     /** Maximum number of health checks of one service. */
-    public static final int MAX_CHECKS = 16;
-
-    private static final int MAX_TEXT = 512;
-    private static final int MAX_CONSUL_CHARACTERS = 8_192;
+    public static final int MAX_CHECKS = 128;
 
     public ServiceDefinition {
         DnsLabel.require("service name", name);
@@ -64,32 +58,18 @@ public record ServiceDefinition(
         if (port != 0 || portCheck) {
             HostPort.requirePort("service port", port);
         }
-        requireText("zone", zone);
-        if (weight < 1 || weight > MAX_WEIGHT) {
-            throw new InvalidServiceException(
-                    "weight " + weight + " is out of range: use 1 to 65535 (to stop traffic, drain the service)");
-        }
-        requireAtMost("tags", tags.size(), MAX_TAGS);
-        tags.forEach(tag -> requireFilledText("tag", tag));
+        ServiceLimits.require(zone, weight, tags, meta, consul);
+        tags.forEach(tag -> requireFilled("tag", tag));
         tags = List.copyOf(tags);
-        requireAtMost("metadata pairs", meta.size(), MAX_META);
-        meta.forEach((key, value) -> {
-            requireFilledText("metadata key", key);
-            requireText("metadata value of " + key, value);
-        });
+        meta.keySet().forEach(key -> requireFilled("metadata key", key));
         meta = InstanceRecord.ordered(meta);
         if (ttlSeconds < MIN_TTL_SECONDS || ttlSeconds > MAX_TTL_SECONDS) {
             throw new InvalidServiceException(
                     "ttl of " + ttlSeconds + "s is out of range: use whole seconds from 2s to 24h");
         }
-        requireAtMost("checks", checks.size(), MAX_CHECKS);
+        ServiceLimits.requireChecks(checks);
         checks = List.copyOf(checks);
         requireDistinctIds(name, checks);
-        if (consul.length() > MAX_CONSUL_CHARACTERS) {
-            throw new InvalidServiceException(
-                    "tagged addresses, weights and other attributes of the Consul API are too long: use at most "
-                            + MAX_CONSUL_CHARACTERS + " characters");
-        }
     }
 
     /**
@@ -142,6 +122,11 @@ public record ServiceDefinition(
                 withIds(instance, probes),
                 portCheck,
                 consul);
+    }
+
+    /** Returns an estimate of the memory that an agent needs to register and check the service. Reads all its texts. */
+    public long heapBytes() {
+        return Footprint.of(this);
     }
 
     /** Returns the definition with another address. */
@@ -199,22 +184,9 @@ public record ServiceDefinition(
         return id.replaceAll("-+$", "");
     }
 
-    private static void requireFilledText(String what, String text) {
+    private static void requireFilled(String what, String text) {
         if (text.isEmpty()) {
             throw new InvalidServiceException("a " + what + " must not be empty");
-        }
-        requireText(what, text);
-    }
-
-    private static void requireText(String what, String text) {
-        if (text.length() > MAX_TEXT) {
-            throw new InvalidServiceException(what + " is too long: use at most " + MAX_TEXT + " characters");
-        }
-    }
-
-    private static void requireAtMost(String what, int count, int limit) {
-        if (count > limit) {
-            throw new InvalidServiceException(count + " " + what + " are too many: use at most " + limit);
         }
     }
 

@@ -2,9 +2,14 @@ package dev.rollcall.registry.model;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -61,6 +66,25 @@ class InstanceRecordTest {
     }
 
     @Test
+    void addressOfAgentIsOptional() {
+        Instance located = ORDERS_1.withDetails(InstanceDetails.NONE.withAgentAddress("10.0.0.9"));
+        JsonObject record = InstanceRecord.encode(located);
+
+        assertEquals("10.0.0.9", record.getJsonObject("agent").getString("address"));
+        assertEquals(located, InstanceRecord.decode(KEY, record.encode()));
+    }
+
+    @Test
+    void warningWeightOfConsulAppliesInStatusWarning() {
+        Instance weighted =
+                ORDERS_1.withDetails(new InstanceDetails("", List.of(), "{\"weights\":{\"Passing\":1,\"Warning\":3}}"));
+
+        assertEquals(100, weighted.effectiveWeight());
+        assertEquals(300, weighted.withStatus(Status.WARNING).effectiveWeight());
+        assertEquals(100, ORDERS_1.withStatus(Status.WARNING).effectiveWeight());
+    }
+
+    @Test
     void ignoresUnknownFields() {
         String later = InstanceRecord.encode(ORDERS_1).put("colour", "blue").encode();
         assertEquals(ORDERS_1, InstanceRecord.decode(KEY, later));
@@ -88,6 +112,93 @@ class InstanceRecordTest {
                         + "\"agent\":{\"id\":\"x\"},\"tags\":[null]}"
             })
     void rejectsInvalidRecords(String value) {
+        assertThrows(InvalidServiceException.class, () -> InstanceRecord.decode(KEY, value));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{'zone':null}",
+                "{'zone':{}}",
+                "{'reason':null}",
+                "{'meta':{'a':null}}",
+                "{'meta':{'a':[]}}",
+                "{'tags':[{}]}",
+                "{'checks':[{'name':null,'status':'passing'}]}",
+                "{'checks':[{'id':null,'status':'passing'}]}",
+                "{'checks':[{'type':null,'status':'passing'}]}",
+                "{'weight':-5}",
+                "{'weight':0}",
+                "{'weight':65536}",
+                "{'weight':4294967297}",
+                "{'port':80.5}",
+                "{'port':4294967376}",
+                "{'ttl':-1}",
+                "{'agent':{'id':'n1','address':'http://x'}}",
+                "{'consul':{'weights':{'Passing':'x'}}}",
+                "{'consul':{'weights':{'Warning':-1}}}",
+                "{'consul':{'taggedAddresses':{'lan':7}}}"
+            })
+    void validatesEveryField(String fields) {
+        assertRejected(new JsonObject(fields.replace('\'', '"')));
+    }
+
+    @Test
+    void rejectsRecordsAboveTheLimitsOfRegistrations() {
+        JsonObject meta = new JsonObject();
+        IntStream.range(0, 65).forEach(i -> meta.put("k" + i, "v"));
+        assertRejected(JsonObject.of("meta", meta));
+        assertRejected(JsonObject.of("tags", new JsonArray(Collections.nCopies(1_025, "a"))));
+        assertRejected(JsonObject.of("tags", JsonArray.of("a".repeat(100_000))));
+        assertRejected(JsonObject.of("zone", "a".repeat(513)));
+        assertRejected(JsonObject.of("reason", "a".repeat(20_000)));
+        assertRejected(JsonObject.of("consul", JsonObject.of("id", "a".repeat(20_000))));
+        assertRejected(
+                JsonObject.of("checks", new JsonArray(Collections.nCopies(129, JsonObject.of("status", "passing")))));
+    }
+
+    /** The texts end early, which a parser would report. */
+    @Test
+    void rejectsLargeValuesBeforeTheyAreParsed() {
+        Map.of(
+                        "{\"tags\":[" + "\"a\",".repeat(350_000), "larger than 1048576",
+                        "{\"other\":[" + "{},".repeat(30_000), "more than 20000 values",
+                        "{\"consul\":" + "[".repeat(65), "more than 64 levels")
+                .forEach((value, expected) -> {
+                    String message = assertThrows(
+                                    InvalidServiceException.class, () -> InstanceRecord.decode(KEY, value))
+                            .toString();
+                    assertTrue(message.contains(KEY) && message.contains(expected), message);
+                });
+    }
+
+    /** Each text has the greatest length that a release allows, and only characters that JSON escapes. */
+    @Test
+    void acceptsTheLargestRecordOfAnyRelease() {
+        String text = "\u0001".repeat(510);
+        ServiceDefinition.Builder service = ServiceDefinition.named("orders")
+                .id("orders-1")
+                .address("h")
+                .port(1)
+                .zone(text + "zz")
+                .consul(JsonObject.of("id", "x".repeat(8_180)).encode());
+        IntStream.range(10, 74).forEach(i -> service.tag(text + i).meta(text + i, text + i));
+        List<CheckSummary> checks = IntStream.range(10, 26)
+                .mapToObj(i -> new CheckSummary(text + i, "x".repeat(8_256), "command", Status.CRITICAL))
+                .toList();
+        checks.forEach(
+                check -> service.check(CheckDefinition.tcp("h:1").id(check.id()).name(text + "nn")));
+        ServiceDefinition definition = service.build();
+        Instance largest = Instance.of(definition, Status.CRITICAL, new AgentIdentity("n1", 1))
+                .withDetails(new InstanceDetails("x".repeat(8_600), checks, definition.consul()));
+
+        assertEquals(
+                largest,
+                InstanceRecord.decode(KEY, InstanceRecord.encode(largest).encode()));
+    }
+
+    private static void assertRejected(JsonObject fields) {
+        String value = InstanceRecord.encode(ORDERS_1).mergeIn(fields).encode();
         assertThrows(InvalidServiceException.class, () -> InstanceRecord.decode(KEY, value));
     }
 

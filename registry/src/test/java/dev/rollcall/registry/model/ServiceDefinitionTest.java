@@ -98,6 +98,16 @@ class ServiceDefinitionTest {
     }
 
     @Test
+    void acceptsWhatUsersOfConsulRegister() {
+        ServiceDefinition.Builder service = ServiceDefinition.named("web").port(80);
+        for (int i = 0; i < 100; i++) {
+            service.tag("traefik.http.routers.r" + i + ".rule=" + "x".repeat(600));
+            service.check(CheckDefinition.tcp("db:" + (i + 1)));
+        }
+        assertEquals(100, service.build().at("h").checks().size());
+    }
+
+    @Test
     void rejectsInvalidDefinitions() {
         assertRejected(
                 "service name 'Orders' is not a DNS label: use 1 to 63 of a-z, 0-9 and '-', not starting or ending with '-'",
@@ -111,6 +121,9 @@ class ServiceDefinitionTest {
         assertRejected(
                 "weight 0 is out of range: use 1 to 65535 (to stop traffic, drain the service)",
                 builder -> builder.weight(0));
+        assertRejected(
+                "tags and metadata have 98305 characters: use at most 98304 together",
+                builder -> builder.tag("t".repeat(98_303)).meta("k", "v"));
         assertRejected("a tag must not be empty", builder -> builder.tag(""));
         assertRejected(
                 "metadata value of k is too long: use at most 512 characters",

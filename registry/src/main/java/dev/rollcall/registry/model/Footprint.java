@@ -1,0 +1,96 @@
+package dev.rollcall.registry.model;
+
+import java.util.List;
+import java.util.Map;
+import org.apiguardian.api.API;
+
+/**
+ * Estimates the heap memory of instances and registrations, and limits that of registrations. A text counts with at least its
+ * size in JSON, so that the estimate also bounds responses and files.
+ */
+@API(status = API.Status.INTERNAL)
+public final class Footprint {
+    private static final int STRING_BYTES = 44;
+    /** An instance with its details and its place in a table. */
+    private static final int INSTANCE_BYTES = 280;
+    /** An entry of a map, the summary of a check, or a tag's entry in an index. */
+    private static final int ENTRY_BYTES = 48;
+    /** A registration with its lease and its last record, or a running check with a short output. */
+    private static final int RUNNING_BYTES = 2 << 10;
+
+    private static final long REGISTRATION_BYTES =
+            Math.max(2 << 20, Math.min(Runtime.getRuntime().maxMemory() / 32, 16 << 20));
+
+    private Footprint() {}
+
+    /** Returns the limit of {@link ServiceDefinition#heapBytes} for all services that register themselves with an agent. */
+    public static long maxRegistrationBytes() {
+        return REGISTRATION_BYTES;
+    }
+
+    /** Returns the refusal of a registration that would exceed {@link #maxRegistrationBytes}. */
+    public static InvalidServiceException tooManyRegistrations(long usedBytes) {
+        return new InvalidServiceException("the services of this agent would exceed their limit of "
+                + REGISTRATION_BYTES
+                + " bytes (heap / 32, 2 to 16 MiB; " + usedBytes + " are in use): deregister some, use fewer tags,"
+                + " metadata and checks, or register the service with another agent");
+    }
+
+    /** Returns how much of a check's output an agent with so many checks keeps. */
+    public static int maxOutputCharacters(int checks) {
+        return (int) Math.max(256, Math.min(REGISTRATION_BYTES / 4 / Math.max(1, checks), 4_096));
+    }
+
+    static long of(Instance instance) {
+        InstanceDetails details = instance.details();
+        long bytes = INSTANCE_BYTES
+                + of(instance.service(), instance.id(), instance.address(), instance.zone())
+                + of(instance.agent().id(), details.agentAddress(), details.reason(), details.consul())
+                + of(instance.tags(), instance.meta());
+        for (CheckSummary check : details.checks()) {
+            bytes += ENTRY_BYTES + of(check.id(), check.name(), check.type());
+        }
+        return bytes;
+    }
+
+    static long of(ServiceDefinition service) {
+        long bytes = RUNNING_BYTES + of(service.zone(), service.consul()) + of(service.tags(), service.meta());
+        for (CheckDefinition check : service.checks()) {
+            bytes += RUNNING_BYTES + of(check.id(), check.name(), check.notes(), check.target()) + of(check.action());
+        }
+        return bytes;
+    }
+
+    private static long of(CheckAction action) {
+        CheckTls tls = action.tls();
+        long bytes = tls == null ? 0 : of(tls.toString());
+        if (action instanceof CheckAction.Http http) {
+            bytes += of(http.url(), http.method(), http.body(), http.passing().toString());
+            for (Map.Entry<String, List<String>> header : http.headers().entrySet()) {
+                bytes += of(header.getKey()) + of(header.getValue(), Map.of());
+            }
+        } else if (action instanceof CheckAction.Command command) {
+            bytes += of(command.args(), Map.of());
+        }
+        return bytes;
+    }
+
+    private static long of(List<String> list, Map<String, String> map) {
+        long bytes = map.isEmpty() ? 0 : 3 * ENTRY_BYTES;
+        for (String element : list) {
+            bytes += ENTRY_BYTES + of(element);
+        }
+        for (Map.Entry<String, String> pair : map.entrySet()) {
+            bytes += ENTRY_BYTES + of(pair.getKey(), pair.getValue());
+        }
+        return bytes;
+    }
+
+    private static long of(String... texts) {
+        long bytes = 0;
+        for (String text : texts) {
+            bytes += text.isEmpty() ? 0 : STRING_BYTES + JsonSize.of(text);
+        }
+        return bytes;
+    }
+}

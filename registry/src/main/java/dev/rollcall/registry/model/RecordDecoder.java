@@ -1,0 +1,108 @@
+package dev.rollcall.registry.model;
+
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and validates the fields of an instance record. A missing field has its default; null is invalid. All methods throw
+ * {@link InvalidServiceException} with the name of the field.
+ */
+final class RecordDecoder {
+    private RecordDecoder() {}
+
+    static Instance decode(JsonObject json) {
+        JsonObject agent = object(json, "agent");
+        List<String> tags = new ArrayList<>();
+        array(json, "tags").forEach(tag -> tags.add(asText("a tag", tag)));
+        Map<String, String> meta = new LinkedHashMap<>();
+        object(json, "meta").forEach(pair -> meta.put(pair.getKey(), asText("a metadata value", pair.getValue())));
+        Instance instance = Instance.builder(
+                        text(json, "service"),
+                        text(json, "id"),
+                        new AgentIdentity(text(agent, "id"), number(agent, "epoch", 0, Long.MIN_VALUE, Long.MAX_VALUE)))
+                .address(text(json, "address"), count(json, "port", 0))
+                .status(Status.parse(text(json, "status")))
+                .zone(text(json, "zone"))
+                .tags(tags)
+                .meta(meta)
+                .weight(count(json, "weight", ServiceDefinition.DEFAULT_WEIGHT))
+                .ttlSeconds(count(json, "ttl", ServiceDefinition.DEFAULT_TTL_SECONDS))
+                .details(details(json).withAgentAddress(text(agent, "address")))
+                .build();
+        ServiceLimits.require(
+                instance.zone(),
+                instance.weight(),
+                tags,
+                meta,
+                instance.details().consul());
+        ServiceLimits.require(instance.details());
+        return instance;
+    }
+
+    private static InstanceDetails details(JsonObject json) {
+        List<CheckSummary> checks = new ArrayList<>();
+        for (Object element : array(json, "checks")) {
+            JsonObject check = as(JsonObject.class, "a check", "an object", element);
+            checks.add(new CheckSummary(
+                    text(check, "id"), text(check, "name"), text(check, "type"), Status.parse(text(check, "status"))));
+        }
+        String consul = json.getValue("consul") == null ? "" : consul(object(json, "consul"));
+        return new InstanceDetails(text(json, "reason"), checks, consul);
+    }
+
+    /** Clients of Consul receive these attributes as they are, and reject a whole list for one of the wrong type. */
+    private static String consul(JsonObject attributes) {
+        JsonObject weights = object(attributes, "weights");
+        count(weights, "Passing", 1);
+        count(weights, "Warning", 1);
+        for (Map.Entry<String, Object> tagged : object(attributes, "taggedAddresses")) {
+            JsonObject address = as(JsonObject.class, "a tagged address", "an object", tagged.getValue());
+            as(String.class, "Address", "a text", address.getValue("Address", ""));
+            number(address, "Port", 0, Integer.MIN_VALUE, Integer.MAX_VALUE);
+        }
+        return attributes.encode();
+    }
+
+    private static JsonObject object(JsonObject json, String field) {
+        return as(JsonObject.class, field, "an object", json.getValue(field, new JsonObject()));
+    }
+
+    private static JsonArray array(JsonObject json, String field) {
+        return as(JsonArray.class, field, "a list", json.getValue(field, new JsonArray()));
+    }
+
+    private static String text(JsonObject json, String field) {
+        return asText(field, json.getValue(field, ""));
+    }
+
+    private static String asText(String what, @Nullable Object value) {
+        return value instanceof Number || value instanceof Boolean
+                ? value.toString()
+                : as(String.class, what, "a text", value);
+    }
+
+    private static int count(JsonObject json, String field, int defaultValue) {
+        return (int) number(json, field, defaultValue, 0, Integer.MAX_VALUE);
+    }
+
+    private static long number(JsonObject json, String field, long defaultValue, long min, long max) {
+        Number number = as(Number.class, field, "a number", json.getValue(field, defaultValue));
+        long whole = number.longValue();
+        if (number.doubleValue() != (double) whole || whole < min || whole > max) {
+            throw new InvalidServiceException(field + " " + number + " is out of range");
+        }
+        return whole;
+    }
+
+    private static <T> T as(Class<T> type, String what, String expected, @Nullable Object value) {
+        if (value == null || !type.isInstance(value)) {
+            throw new InvalidServiceException(what + " has to be " + expected);
+        }
+        return type.cast(value);
+    }
+}

@@ -1,0 +1,89 @@
+package dev.rollcall.registry.model;
+
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Limits that a service definition and an instance record share. They keep a record below 1 MiB, and its transaction below
+ * the 1.5 MiB of etcd. Every release has to read the records of all earlier ones, so they can only be raised.
+ */
+final class ServiceLimits {
+    static final int MAX_WEIGHT = 65_535;
+
+    private static final int MAX_TAGS = 1_024;
+    /** As in Consul, which also limits a value to {@link #MAX_TEXT} characters. */
+    private static final int MAX_META = 64;
+
+    private static final int MAX_TEXT = 512;
+    private static final int MAX_TAG_AND_META_CHARACTERS = 96 << 10;
+    private static final int MAX_CHECK_BYTES = 256 << 10;
+    private static final int MAX_DETAIL_CHARACTERS = 16 << 10;
+
+    private ServiceLimits() {}
+
+    static void require(String zone, int weight, List<String> tags, Map<String, String> meta, String consul) {
+        requireLength("zone", zone, MAX_TEXT);
+        if (weight < 1 || weight > MAX_WEIGHT) {
+            throw new InvalidServiceException(
+                    "weight " + weight + " is out of range: use 1 to 65535 (to stop traffic, drain the service)");
+        }
+        requireAtMost("tags", tags.size(), MAX_TAGS);
+        requireAtMost("metadata pairs", meta.size(), MAX_META);
+        long characters = tags.stream().mapToLong(String::length).sum();
+        for (Map.Entry<String, String> pair : meta.entrySet()) {
+            requireLength("metadata key", pair.getKey(), MAX_TEXT);
+            requireLength("metadata value of " + pair.getKey(), pair.getValue(), MAX_TEXT);
+            characters += pair.getKey().length() + pair.getValue().length();
+        }
+        if (characters > MAX_TAG_AND_META_CHARACTERS) {
+            throw new InvalidServiceException("tags and metadata have " + characters + " characters: use at most "
+                    + MAX_TAG_AND_META_CHARACTERS + " together");
+        }
+        if (consul.length() > MAX_DETAIL_CHARACTERS) {
+            throw new InvalidServiceException(
+                    "tagged addresses, weights and other attributes of the Consul API are too long: use at most "
+                            + MAX_DETAIL_CHARACTERS + " characters");
+        }
+    }
+
+    /** Checks a definition. Each check leaves room for the id and the type that its record gets. */
+    static void requireChecks(List<CheckDefinition> checks) {
+        long bytes = 0;
+        for (CheckDefinition check : checks) {
+            bytes += Math.max(2L * DnsLabel.MAX_LENGTH, JsonSize.of(check.id()))
+                    + JsonSize.of(check.name().isEmpty() ? check.target() : check.name())
+                    + check.type().text().length();
+        }
+        requireChecks(checks.size(), bytes);
+    }
+
+    static void require(InstanceDetails details) {
+        requireLength("reason", details.reason(), MAX_DETAIL_CHARACTERS);
+        requireChecks(
+                details.checks().size(),
+                details.checks().stream()
+                        .mapToLong(check ->
+                                JsonSize.of(check.id()) + JsonSize.of(check.name()) + JsonSize.of(check.type()))
+                        .sum());
+    }
+
+    private static void requireChecks(int count, long bytes) {
+        requireAtMost("checks", count, ServiceDefinition.MAX_CHECKS);
+        if (bytes > MAX_CHECK_BYTES) {
+            throw new InvalidServiceException("the ids and names of the checks have " + bytes + " bytes: use at most "
+                    + MAX_CHECK_BYTES + " together");
+        }
+    }
+
+    private static void requireLength(String what, String text, int limit) {
+        if (text.length() > limit) {
+            throw new InvalidServiceException(what + " is too long: use at most " + limit + " characters");
+        }
+    }
+
+    private static void requireAtMost(String what, int count, int limit) {
+        if (count > limit) {
+            throw new InvalidServiceException(count + " " + what + " are too many: use at most " + limit);
+        }
+    }
+}
