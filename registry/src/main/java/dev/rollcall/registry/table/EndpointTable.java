@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariant: a snapshot is the complete content of the store at its revision, and the suspects of protected services
  * (see {@link #withProtection}). A lost watch never empties the table: it keeps the last known content, and {@link
- * #ageMs} returns its age.
+ * #ageMs} returns its age. A table that has reached its limit in bytes says what it lacks: {@link
+ * TableSnapshot#isIncomplete}.
  *
  * <p>Callers that need one service use {@link #service} or {@link #subscribe}, so that an implementation that holds
  * only requested services could provide the same API.
@@ -51,6 +52,7 @@ public final class EndpointTable {
     private final TableModel model;
     private final UpdateNotifier topics;
     private final TableWatcher feed;
+    private final OmissionWatch omissions;
     private final Promise<Void> ready = Promise.promise();
     private final List<Waiter> waiters = new ArrayList<>();
     private final @Nullable SuspectProbes probes;
@@ -107,6 +109,7 @@ public final class EndpointTable {
                 ready.tryComplete();
                 topics.changed(notifyAll ? union(changed, topics.names()) : changed, true);
                 followLosses();
+                omissions.changed();
                 completeWaiters();
             }
 
@@ -114,9 +117,37 @@ public final class EndpointTable {
             public void changed(long revision, List<Change> changes) {
                 topics.changed(model.apply(revision, changes), false);
                 followLosses();
+                omissions.changed();
                 completeWaiters();
             }
         });
+        this.omissions = new OmissionWatch(loop, model, feed::relist);
+    }
+
+    /**
+     * Limits the memory of the instances; the default is a quarter of the heap. Suspects and a list that is being loaded can
+     * take a quarter of the limit in addition. Call it before {@link #start}.
+     *
+     * @return this table
+     */
+    public EndpointTable withMaxBytes(long maxBytes) {
+        model.setMaxBytes(maxBytes);
+        return this;
+    }
+
+    /** Returns the limit of {@link #withMaxBytes}. */
+    public long maxBytes() {
+        return model.maxBytes();
+    }
+
+    /** Returns an estimate of the memory of all instances. */
+    public long heapBytes() {
+        return model.bytes();
+    }
+
+    /** Returns how often a record was ignored, because it is invalid or exceeds the limits of a registration. */
+    public long ignoredRecords() {
+        return model.ignoredRecords();
     }
 
     /** Starts to list and watch, with retries until {@link #close}. */
@@ -129,6 +160,7 @@ public final class EndpointTable {
         loop.run(() -> {
             closed = true;
             feed.close();
+            omissions.close();
             if (probes != null) {
                 probes.close();
             }
@@ -246,7 +278,11 @@ public final class EndpointTable {
         loop.run(() -> {
             if (!lost.isEmpty() && snapshot().service(service).endpoints().isEmpty()) {
                 long nowMs = nowMs();
-                lost.forEach((instance, ageMs) -> protection.lost(instance, nowMs - ageMs));
+                lost.forEach((instance, ageMs) -> {
+                    if (model.hasRoomForLoss(instance)) {
+                        protection.lost(instance, nowMs - ageMs);
+                    }
+                });
                 protection.decide(service, 0, nowMs - Collections.min(lost.values()));
                 topics.changed(model.applyProtection(), false);
                 followLosses();

@@ -2,7 +2,6 @@ package dev.rollcall.registry.table;
 
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.table.ServiceLosses.Loss;
 import java.util.ArrayList;
@@ -43,6 +42,7 @@ final class MassLossProtection {
     private final Set<String> changed = new HashSet<>();
     private List<Instance> added = new ArrayList<>();
     private int losses;
+    private long bytes;
 
     /** @param maxLosses maximum number of losses that are kept; 0 disables the protection */
     MassLossProtection(int maxLosses) {
@@ -52,6 +52,11 @@ final class MassLossProtection {
     /** Whether there are neither suspects nor recent losses, so that no time has to be watched. */
     boolean isIdle() {
         return services.isEmpty();
+    }
+
+    /** Returns the memory of the lost instances. */
+    long bytes() {
+        return bytes;
     }
 
     /** Returns the suspects of a service. */
@@ -103,6 +108,7 @@ final class MassLossProtection {
         ServiceLosses lost = services.computeIfAbsent(instance.service(), ServiceLosses::new);
         if (lost.byId.putIfAbsent(instance.id(), new Loss(instance, nowMs)) == null) {
             losses++;
+            bytes += instance.heapBytes();
         }
     }
 
@@ -230,6 +236,7 @@ final class MassLossProtection {
             return;
         }
         losses--;
+        bytes -= loss.bytes;
         if (loss.suspect) {
             changed.add(service);
             lost.suspectRemoved(returned);
@@ -249,9 +256,7 @@ final class MassLossProtection {
     }
 
     private static Instance suspect(Instance instance) {
-        InstanceDetails details = instance.details();
         return instance.withStatus(Status.SUSPECT)
-                .withDetails(new InstanceDetails(
-                        "its registration expired together with others", details.checks(), details.consul()));
+                .withDetails(instance.details().withReason("its registration expired together with others"));
     }
 }

@@ -30,6 +30,7 @@ final class ServiceLosses {
 
     /** An instance whose record vanished: first only counted, then possibly a suspect. */
     static final class Loss {
+        final long bytes;
         Instance instance;
         boolean suspect;
         /** When the loss is forgotten, and a suspect removed. */
@@ -38,6 +39,7 @@ final class ServiceLosses {
         int failures;
 
         Loss(Instance instance, long nowMs) {
+            this.bytes = instance.heapBytes();
             this.instance = instance;
             this.untilMs = nowMs + windowMs(instance);
         }

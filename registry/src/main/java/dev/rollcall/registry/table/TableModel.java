@@ -2,11 +2,13 @@ package dev.rollcall.registry.table;
 
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Listing;
 import dev.rollcall.registry.port.KeyValue.Pair;
+import dev.rollcall.registry.table.RecordReader.InstanceName;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -28,6 +30,9 @@ import org.slf4j.LoggerFactory;
  * <p>A service that lost its last instance is kept for its index, so that readers never see the index decrease. At most
  * {@link #MAX_EMPTY_SERVICES} such services are kept. When one is evicted, its index becomes the minimum index of all unknown
  * services.
+ *
+ * <p>Stored instances take at most {@link #maxBytes}. Together with lost instances, and with the changed instances of a list that
+ * is being loaded, they take at most a quarter more.
  */
 final class TableModel {
     static final int MAX_EMPTY_SERVICES = 1_000;
@@ -36,10 +41,15 @@ final class TableModel {
 
     private final MassLossProtection protection;
     private final LossTracker losses;
+    private final RecordReader records = new RecordReader();
     private final LinkedHashSet<String> emptyServices = new LinkedHashSet<>();
     /** Shares its content with the snapshots, so that a change costs the same with one service and with 100,000. */
     private TreePMap<String, ServiceView> views = TreePMap.empty();
 
+    private TableSpace space = new TableSpace();
+    private volatile long maxBytes = Runtime.getRuntime().maxMemory() / 4;
+    private volatile long bytes;
+    private long generation;
     private long index;
     private long evictedIndex;
     private volatile TableSnapshot snapshot = TableSnapshot.EMPTY;
@@ -54,63 +64,173 @@ final class TableModel {
         return snapshot;
     }
 
+    /** Returns the limit of the stored instances. Thread-safe. */
+    long maxBytes() {
+        return maxBytes;
+    }
+
+    void setMaxBytes(long limit) {
+        maxBytes = limit;
+    }
+
+    /** Returns the memory of stored and lost instances. Thread-safe. */
+    long bytes() {
+        return bytes;
+    }
+
+    /** Returns how often an invalid record was read. Thread-safe. */
+    long ignoredRecords() {
+        return records.ignored();
+    }
+
+    /** Whether records were left out that a new list would add, or that no longer exist. */
+    boolean isListUseful() {
+        return space.isListUseful(storedLimit());
+    }
+
+    /** Returns the limit of the stored instances, as far as lost ones leave room for it. */
+    private long storedLimit() {
+        return Math.min(maxBytes, space.bytes() + spareBytes());
+    }
+
+    private long spareBytes() {
+        return maxBytes + maxBytes / 4 - space.bytes() - protection.bytes();
+    }
+
+    /** Whether there is memory to keep an instance that has lost its record. Large ones get a quarter of it. */
+    boolean hasRoomForLoss(Instance instance) {
+        long size = instance.heapBytes();
+        long limit = size > TableSpace.LARGE_BYTES ? maxBytes / 4 : maxBytes;
+        boolean fits = size <= spareBytes() && protection.bytes() + size <= limit;
+        if (!fits && protection.bytes() > 0) {
+            LOG.warn(
+                    "{}/{} is removed without protection: lost instances take {} bytes, and have no more room",
+                    instance.service(),
+                    instance.id(),
+                    protection.bytes());
+        }
+        return fits;
+    }
+
+    /** Begins a list. The content stays as it is until {@link #replace(Load, long, boolean)}. */
+    Load load() {
+        return new Load();
+    }
+
+    /** A list that is being read. Keeps no values, and shares unchanged instances with the current content. */
+    final class Load {
+        private final TableSpace listedSpace = new TableSpace();
+        private final Map<String, SortedMap<String, Instance>> listed = new HashMap<>();
+        private final Map<String, Long> indexes = new HashMap<>();
+        /** The listed records and the keys without an id, without their values. */
+        private final List<Pair> keys = new ArrayList<>();
+
+        private long changedBytes;
+
+        void add(Pair pair) {
+            InstanceName name = InstanceName.of(pair.key());
+            boolean kept = name == null
+                    ? views.containsKey(pair.key().substring(InstanceRecord.INSTANCES.length()))
+                    : add(name, records.decode(pair));
+            if (kept) {
+                keys.add(new Pair(pair.key(), "", pair.createRevision(), pair.modRevision(), pair.lease()));
+            }
+            if (name != null && (kept || views.containsKey(name.service()))) {
+                indexes.merge(name.service(), pair.modRevision(), Math::max);
+            }
+        }
+
+        private boolean add(InstanceName name, @Nullable Instance decoded) {
+            if (decoded == null) {
+                return false;
+            }
+            Instance known = equalStored(decoded);
+            long size = known == null ? decoded.heapBytes() : 0;
+            if (size > 0 && changedBytes + size > spareBytes() && listedSpace.bytes() + size <= maxBytes) {
+                // It fits into the next list, when the current content is gone.
+                listedSpace.omit(decoded, 0);
+                return false;
+            }
+            Instance instance = known == null ? decoded : known;
+            if (!listedSpace.add(instance, maxBytes, this::remove)) {
+                return false;
+            }
+            changedBytes += size;
+            instancesOf(name.service()).put(name.id(), instance);
+            return true;
+        }
+
+        private void remove(Instance displaced) {
+            instancesOf(displaced.service()).remove(displaced.id());
+            changedBytes -= equalStored(displaced) == null ? displaced.heapBytes() : 0;
+        }
+
+        private SortedMap<String, Instance> instancesOf(String service) {
+            return listed.computeIfAbsent(service, ignored -> new TreeMap<>());
+        }
+    }
+
+    private @Nullable Instance equalStored(Instance instance) {
+        ServiceView view = views.get(instance.service());
+        List<Instance> stored = view == null ? List.of() : losses.stored(view);
+        int at = Collections.binarySearch(stored, instance, Comparator.comparing(Instance::id));
+        return at >= 0 && stored.get(at).equals(instance) ? stored.get(at) : null;
+    }
+
+    /** Replaces the content with a list that is in memory. */
+    Set<String> replace(Listing listing, boolean wasConfirmed) {
+        Load load = load();
+        listing.pairs().forEach(load::add);
+        return replace(load, listing.revision(), wasConfirmed);
+    }
+
     /**
      * Replaces the content with a complete list.
      *
      * @param wasConfirmed whether a quorum had confirmed the previous content, so that missing instances are lost
      * @return names of the changed services
      */
-    Set<String> replace(Listing listing, boolean wasConfirmed) {
-        Map<String, SortedMap<String, Instance>> listed = new HashMap<>();
-        Map<String, Long> indexes = new HashMap<>();
-        for (Pair pair : listing.pairs()) {
-            InstanceName name = InstanceName.of(pair.key());
-            if (name != null) {
-                indexes.merge(name.service(), pair.modRevision(), Math::max);
-                Instance instance = decode(pair);
-                if (instance != null) {
-                    listed.computeIfAbsent(name.service(), ignored -> new TreeMap<>())
-                            .put(name.id(), instance);
-                }
-            }
-        }
+    Set<String> replace(Load load, long revision, boolean wasConfirmed) {
+        Set<String> changed = new HashSet<>(space.omissions().services());
+        changed.addAll(load.listedSpace.omissions().services());
+        space = load.listedSpace;
         Set<String> names = new HashSet<>(views.keySet());
-        names.addAll(listed.keySet());
-        trackLosses(listing, listed, wasConfirmed);
-        if (listing.revision() < snapshot.revision()) {
+        names.addAll(load.listed.keySet());
+        trackLosses(load, wasConfirmed);
+        long minIndex = nextIndex();
+        if (revision < snapshot.revision()) {
             LOG.warn(
                     "endpoint table: store revision decreased from {} to {} (restored from a backup?), resetting all indexes",
                     snapshot.revision(),
-                    listing.revision());
+                    revision);
             reset();
+            minIndex = 1;
         }
-        long minIndex = index + 1;
-        Set<String> changed = new HashSet<>();
         for (String name : names) {
             List<Instance> instances =
-                    losses.withSuspects(name, listed.getOrDefault(name, Collections.emptySortedMap()));
-            long lastWrite = indexes.getOrDefault(name, 0L);
-            if (replaceService(name, instances, lastWrite, listing.revision(), minIndex)) {
+                    losses.withSuspects(name, load.listed.getOrDefault(name, Collections.emptySortedMap()));
+            long lastWrite = load.indexes.getOrDefault(name, 0L);
+            if (replaceService(name, instances, lastWrite, revision, minIndex)) {
                 changed.add(name);
             }
         }
-        publish(listing.revision());
+        publish(revision);
         return changed;
     }
 
     /** Compares a list with the current content. */
-    private void trackLosses(Listing listing, Map<String, SortedMap<String, Instance>> listed, boolean wasConfirmed) {
-        if (wasConfirmed) {
-            for (ServiceView view : views.values()) {
-                SortedMap<String, Instance> now = listed.getOrDefault(view.name(), Collections.emptySortedMap());
-                for (Instance last : losses.stored(view)) {
-                    if (!now.containsKey(last.id())) {
-                        losses.deleted(InstanceRecord.instanceKey(view.name(), last.id()), last);
-                    }
+    private void trackLosses(Load load, boolean wasConfirmed) {
+        Map<String, SortedMap<String, Instance>> listed = load.listed;
+        for (ServiceView view : views.values()) {
+            SortedMap<String, Instance> now = listed.getOrDefault(view.name(), Collections.emptySortedMap());
+            boolean gone = wasConfirmed && !space.omissions().concern(view.name());
+            for (Instance last : losses.stored(view)) {
+                if (!now.containsKey(last.id())) {
+                    removed(last, gone);
                 }
             }
         }
-        for (Pair pair : listing.pairs()) {
+        for (Pair pair : load.keys) {
             InstanceName name = InstanceName.of(pair.key());
             Instance instance = name == null
                     ? null
@@ -125,6 +245,12 @@ final class TableModel {
         losses.decide(name -> listed.getOrDefault(name, Collections.emptySortedMap()));
         // The views of all services are replaced.
         protection.takeChanged();
+    }
+
+    /** @param deleted whether the record is gone from the store, and not only from this table */
+    private void removed(Instance last, boolean deleted) {
+        losses.deleted(
+                InstanceRecord.instanceKey(last.service(), last.id()), deleted && hasRoomForLoss(last) ? last : null);
     }
 
     /**
@@ -144,20 +270,47 @@ final class TableModel {
                 }
                 continue;
             }
-            indexes.merge(name.service(), pair.modRevision(), Math::max);
-            SortedMap<String, Instance> instances = touched.computeIfAbsent(name.service(), this::storedInstances);
-            Instance instance = change.deleted() ? null : decode(pair);
-            if (instance != null) {
-                instances.put(name.id(), instance);
-                losses.written(pair, instance);
-            } else {
-                Instance last = instances.remove(name.id());
-                losses.deleted(pair.key(), change.deleted() ? last : null);
+            Instance instance = change.deleted() ? null : records.decode(pair);
+            if (name.isLegal()) {
+                indexes.merge(name.service(), pair.modRevision(), Math::max);
+                apply(change, name, instance, touched);
             }
         }
         losses.decide(name -> touched.getOrDefault(name, Collections.emptySortedMap()));
         addProtectionChanges(touched);
         return update(revision, touched, indexes);
+    }
+
+    /** @param instance null for a deletion or an invalid record */
+    private void apply(
+            Change change,
+            InstanceName name,
+            @Nullable Instance instance,
+            Map<String, SortedMap<String, Instance>> touched) {
+        Pair pair = change.pair();
+        SortedMap<String, Instance> instances = touched.computeIfAbsent(name.service(), this::storedInstances);
+        Instance last = instances.remove(name.id());
+        if (last != null) {
+            space.remove(last);
+        } else if (change.deleted() || pair.createRevision() != pair.modRevision()) {
+            space.missingRecordEnded(name.service());
+        }
+        if (instance == null) {
+            if (last != null) {
+                removed(last, change.deleted());
+            }
+            return;
+        }
+        losses.written(pair, instance);
+        boolean added = space.add(instance, storedLimit(), displaced -> {
+            touched.computeIfAbsent(displaced.service(), this::storedInstances).remove(displaced.id());
+            removed(displaced, false);
+        });
+        if (added) {
+            instances.put(name.id(), instance);
+        } else {
+            removed(instance, false);
+        }
     }
 
     /** Applies changes of the protection that were not caused by the store. Returns the names of the affected services. */
@@ -173,12 +326,19 @@ final class TableModel {
 
     private Set<String> update(
             long revision, Map<String, SortedMap<String, Instance>> touched, Map<String, Long> indexes) {
-        // The removal of a suspect increases the index, but not the store's revision.
-        long minIndex = index + 1;
+        long minIndex = nextIndex();
         touched.forEach((name, instances) -> put(ServiceView.of(
                 name, Math.max(indexes.getOrDefault(name, 0L), minIndex), losses.withSuspects(name, instances))));
         publish(revision);
         return touched.keySet();
+    }
+
+    /**
+     * Returns the lowest index of the next change. Clients may hold any revision up to the current one as their index, and the
+     * removal of a suspect does not increase the revision.
+     */
+    private long nextIndex() {
+        return Math.max(index, snapshot.revision()) + 1;
     }
 
     /** Whether a protected service was looked up recently. */
@@ -223,12 +383,15 @@ final class TableModel {
     private void reset() {
         views = TreePMap.empty();
         emptyServices.clear();
+        generation++;
         index = 0;
         evictedIndex = 0;
     }
 
     private void publish(long revision) {
-        snapshot = new TableSnapshot(revision, index, evictedIndex, views, losses::lookedUp);
+        bytes = space.bytes() + protection.bytes();
+        snapshot = new TableSnapshot(
+                generation, revision, index, evictedIndex, views, space.omissions(), losses::lookedUp);
     }
 
     private SortedMap<String, Instance> storedInstances(String name) {
@@ -238,25 +401,5 @@ final class TableModel {
             losses.stored(view).forEach(instance -> instances.put(instance.id(), instance));
         }
         return instances;
-    }
-
-    private static @Nullable Instance decode(Pair pair) {
-        try {
-            return InstanceRecord.decode(pair.key(), pair.value());
-        } catch (InvalidServiceException unreadable) {
-            LOG.warn("endpoint table: ignoring an instance: {}", unreadable.getMessage());
-            return null;
-        }
-    }
-
-    /** Service name and instance id of a key. */
-    private record InstanceName(String service, String id) {
-        static @Nullable InstanceName of(String key) {
-            int slash = key.indexOf('/', InstanceRecord.INSTANCES.length());
-            if (slash < 0 || !key.startsWith(InstanceRecord.INSTANCES)) {
-                return null;
-            }
-            return new InstanceName(key.substring(InstanceRecord.INSTANCES.length(), slash), key.substring(slash + 1));
-        }
     }
 }

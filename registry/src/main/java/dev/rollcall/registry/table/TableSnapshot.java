@@ -7,12 +7,14 @@ import org.pcollections.TreePMap;
 
 /** Immutable content of the endpoint table at one revision. */
 public final class TableSnapshot {
-    static final TableSnapshot EMPTY = new TableSnapshot(0, 0, 0, TreePMap.empty(), name -> {});
+    static final TableSnapshot EMPTY = new TableSnapshot(0, 0, 0, 0, TreePMap.empty(), Omissions.NONE, name -> {});
 
+    private final long generation;
     private final long revision;
     private final long index;
     private final long evictedIndex;
     private final TreePMap<String, ServiceView> views;
+    private final Omissions omissions;
     private final Consumer<String> onProtectedLookup;
 
     /**
@@ -22,16 +24,25 @@ public final class TableSnapshot {
      * @param onProtectedLookup called with the name of a protected service when it is looked up, on any thread
      */
     TableSnapshot(
+            long generation,
             long revision,
             long index,
             long evictedIndex,
             TreePMap<String, ServiceView> views,
+            Omissions omissions,
             Consumer<String> onProtectedLookup) {
+        this.generation = generation;
+        this.omissions = omissions;
         this.revision = revision;
         this.index = index;
         this.evictedIndex = evictedIndex;
         this.views = views;
         this.onProtectedLookup = onProtectedLookup;
+    }
+
+    /** Returns how often the store has had another history, for example after a restore. Only indexes of one generation compare. */
+    public long generation() {
+        return generation;
     }
 
     /** Returns the store revision of this snapshot. */
@@ -71,6 +82,30 @@ public final class TableSnapshot {
     /** Returns the number of suspects of all services. */
     public long suspects() {
         return views.values().stream().mapToLong(ServiceView::suspects).sum();
+    }
+
+    /** Whether instances are missing, because the table has reached its limit in bytes. */
+    public boolean isIncomplete() {
+        return !omissions.isEmpty();
+    }
+
+    /** Whether instances of a service may be missing. */
+    public boolean isIncomplete(String service) {
+        return omissions.concern(service);
+    }
+
+    /** Whether a service has no endpoints in this snapshot, but may have some in the store. */
+    public boolean isLeftOut(String service) {
+        return isIncomplete(service) && service(service).endpoints().isEmpty();
+    }
+
+    /** Returns an estimate of the number of missing instances; 0 only if the snapshot is complete. */
+    public long omittedInstances() {
+        return isIncomplete() ? Math.max(1, omissions.count()) : 0;
+    }
+
+    Omissions omissions() {
+        return omissions;
     }
 
     Collection<ServiceView> views() {

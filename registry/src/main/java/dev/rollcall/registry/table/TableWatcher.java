@@ -108,6 +108,14 @@ final class TableWatcher {
         endWatch();
     }
 
+    /** Lists all instances again, unless the watch is being reopened. */
+    void relist() {
+        if (watch != null) {
+            endWatch();
+            list();
+        }
+    }
+
     private void list() {
         loop.withTimeout(CALL_TIMEOUT_MS, store.list(InstanceRecord.INSTANCES)).onComplete(result -> {
             if (closed) {

@@ -10,6 +10,7 @@ import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.Records;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.Status;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import java.util.List;
@@ -45,6 +46,17 @@ class EndpointTableTest {
         awaitIds("b");
         assertEquals(1, store.listings());
         assertEquals(List.of("b"), ids(Await.value(table.service("orders"))));
+    }
+
+    @Test
+    void listsAgainWhenInstancesThatWereLeftOutFit() {
+        table.withMaxBytes(2 * Records.instance("orders", "a", Status.PASSING).heapBytes());
+        startWith("a", "b");
+        Records.put(store, "orders", "c");
+        Await.until("c is left out", () -> table.snapshot().isIncomplete("orders"));
+        store.delete(Records.key("orders", "a"));
+        awaitIds("b", "c");
+        assertEquals(0, table.snapshot().omittedInstances());
     }
 
     @Test

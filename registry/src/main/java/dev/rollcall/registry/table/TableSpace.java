@@ -1,0 +1,87 @@
+package dev.rollcall.registry.table;
+
+import dev.rollcall.registry.model.Instance;
+import java.util.Comparator;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/**
+ * Counts the memory of the stored instances in a table, and decides which are left out. Instances stay in the order of their
+ * arrival, except that ordinary ones displace large ones, the largest first. Confined to one thread.
+ */
+final class TableSpace {
+    /** An instance with three tags, three metadata pairs and a check takes a fifth of this. */
+    static final int LARGE_BYTES = 8 << 10;
+
+    private final TreeSet<Large> large = new TreeSet<>(Comparator.comparingLong(Large::bytes)
+            .thenComparing(entry -> entry.instance().service())
+            .thenComparing(entry -> entry.instance().id()));
+    private long bytes;
+    private Omissions omissions = Omissions.NONE;
+    private long omittedBytes;
+    /** Free memory after the last omission. */
+    private long insufficientBytes;
+
+    private record Large(long bytes, Instance instance) {}
+
+    long bytes() {
+        return bytes;
+    }
+
+    Omissions omissions() {
+        return omissions;
+    }
+
+    /**
+     * Adds an instance, or leaves it out and returns false.
+     *
+     * @param limit of all instances
+     * @param displaced receives the instances that are left out instead
+     */
+    boolean add(Instance instance, long limit, Consumer<Instance> displaced) {
+        long size = instance.heapBytes();
+        while (size <= LARGE_BYTES && bytes + size > limit && !large.isEmpty()) {
+            Instance largest = large.last().instance();
+            remove(largest);
+            omit(largest, limit - bytes - size);
+            displaced.accept(largest);
+        }
+        if (bytes + size > limit) {
+            omit(instance, limit - bytes);
+            return false;
+        }
+        bytes += size;
+        if (size > LARGE_BYTES) {
+            large.add(new Large(size, instance));
+        }
+        return true;
+    }
+
+    void remove(Instance instance) {
+        long size = instance.heapBytes();
+        bytes -= size;
+        large.remove(new Large(size, instance));
+    }
+
+    /** @param freeBytes free memory with which a new list would leave it out again */
+    void omit(Instance instance, long freeBytes) {
+        omissions = omissions.with(instance.service(), 1);
+        omittedBytes += instance.heapBytes();
+        insufficientBytes = freeBytes;
+    }
+
+    /** An existing record that the table does not hold was replaced or deleted. */
+    void missingRecordEnded(String service) {
+        if (omissions.concern(service)) {
+            omittedBytes -= omittedBytes / Math.max(1, omissions.count());
+            omissions = omissions.with(service, -1);
+        }
+    }
+
+    /** Whether a new list would be complete, or hold much more. */
+    boolean isListUseful(long limit) {
+        long free = limit - bytes;
+        return !omissions.isEmpty()
+                && (omissions.count() <= 0 || (free > insufficientBytes && free >= Math.min(omittedBytes, limit / 8)));
+    }
+}

@@ -1,0 +1,196 @@
+package dev.rollcall.registry.table;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.registry.fixture.Records;
+import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.port.KeyValue.Change;
+import dev.rollcall.registry.port.KeyValue.Listing;
+import dev.rollcall.registry.port.KeyValue.Pair;
+import java.util.List;
+import java.util.Random;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+/** Tests the table's limit in bytes. */
+class TableLimitTest {
+    private static final long MAX_BYTES = 100_000;
+    private static final int LARGE = 15_000;
+
+    private final SortedMap<String, Pair> store = new TreeMap<>();
+    private final TableModel model = new TableModel(new MassLossProtection(MassLossProtection.MAX_LOSSES), () -> 0);
+    private long revision = 1;
+    private boolean watching = true;
+    private long lease;
+
+    TableLimitTest() {
+        model.setMaxBytes(MAX_BYTES);
+    }
+
+    @Test
+    void leavesOutWhatDoesNotFitAndSaysWhich() {
+        put("web", "w", 1);
+        putMany("big", 10, LARGE);
+        put("other", "o", LARGE);
+
+        for (int pass = 0; pass < 2; pass++) {
+            TableSnapshot snapshot = model.snapshot();
+            assertEquals(6, snapshot.service("big").instances().size());
+            assertEquals(5, snapshot.omittedInstances());
+            assertTrue(snapshot.isIncomplete("big") && !snapshot.isLeftOut("big"));
+            assertTrue(snapshot.isLeftOut("other"));
+            assertFalse(snapshot.isIncomplete("web") || snapshot.isLeftOut("unknown"));
+            assertFalse(model.isListUseful());
+            list();
+        }
+    }
+
+    @Test
+    void ordinaryInstancesDisplaceLargeOnes() {
+        putMany("big", 10, LARGE);
+        putMany("web", 100, 1);
+
+        for (int pass = 0; pass < 2; pass++) {
+            assertEquals(100, model.snapshot().service("web").instances().size());
+            assertFalse(model.snapshot().isIncomplete("web"));
+            assertEquals(0, model.snapshot().suspects());
+            list();
+        }
+    }
+
+    @Test
+    void asksForListWhenThereIsRoomOrNothingIsMissing() {
+        putMany("big", 7, LARGE);
+        delete(Records.key("big", "i0"));
+        assertTrue(model.isListUseful());
+        list();
+        assertFalse(model.snapshot().isIncomplete());
+
+        put("other", "o", LARGE);
+        put("other", "o", LARGE + 1);
+        assertFalse(model.isListUseful());
+        delete(Records.key("other", "o"));
+        assertTrue(model.isListUseful());
+    }
+
+    @Test
+    void beyondTheNamedServicesAnyMayBeIncomplete() {
+        for (int i = 0; i < Omissions.MAX_SERVICES + 300; i++) {
+            put("s" + i, "a", 1);
+        }
+        assertEquals(
+                Omissions.MAX_SERVICES, model.snapshot().omissions().services().size());
+        assertTrue(model.snapshot().isLeftOut("s" + (Omissions.MAX_SERVICES + 299)));
+    }
+
+    @Test
+    void listSharesUnchangedInstances() {
+        putMany("big", 6, LARGE);
+        Instance before = model.snapshot().service("big").instances().get(5);
+        list();
+        assertSame(before, model.snapshot().service("big").instances().get(5));
+        assertFalse(model.snapshot().isIncomplete());
+    }
+
+    @Test
+    void countsInvalidRecordsAndKeepsNothingOfTheirKeys() {
+        write(Records.key("big", "i1"), "x".repeat(1_400_000));
+        write(Records.key("x".repeat(100_000), "i1"), "{}");
+
+        assertEquals(2, model.ignoredRecords());
+        assertEquals(
+                List.of("big"),
+                model.snapshot().views().stream().map(ServiceView::name).toList());
+        assertFalse(model.snapshot().isIncomplete());
+    }
+
+    @Test
+    void suspectsCountAndLeaveRoomForRegisteredInstances() {
+        lease = 7;
+        for (int round = 0; round < 3; round++) {
+            putMany("lost" + round, 50, 1_000);
+            List.copyOf(store.keySet()).forEach(this::delete);
+        }
+        assertTrue(model.snapshot().suspects() >= 50);
+        assertWithinLimit();
+        putMany("web", 20, 1);
+        assertEquals(20, model.snapshot().service("web").instances().size());
+    }
+
+    @Test
+    void serviceIsCompleteOrMarkedAfterAnyChanges() {
+        Random random = new Random(Long.getLong("test.seed", 1));
+        for (int step = 0; step < 400; step++) {
+            String service = "s" + random.nextInt(6);
+            String id = "i" + random.nextInt(8);
+            if (random.nextInt(3) > 0) {
+                put(service, id, random.nextInt(4) == 0 ? random.nextInt(20_000) : random.nextInt(3_000));
+            } else if (store.containsKey(Records.key(service, id))) {
+                delete(Records.key(service, id));
+            }
+            if (random.nextInt(40) == 0) {
+                list();
+                watching = random.nextBoolean();
+            }
+            assertWithinLimit();
+            for (int i = 0; watching && i < 6; i++) {
+                int stored = store.subMap(Records.key("s" + i, ""), Records.key("s" + i, "z"))
+                        .size();
+                int held = model.snapshot().service("s" + i).instances().size();
+                assertTrue(held == stored || model.snapshot().isIncomplete("s" + i), "step " + step);
+            }
+        }
+        List.copyOf(store.keySet()).forEach(this::delete);
+        list();
+        assertEquals(0, model.bytes());
+    }
+
+    private void assertWithinLimit() {
+        long held = model.snapshot().services().stream()
+                .mapToLong(ServiceView::heapBytes)
+                .sum();
+        assertTrue(held <= MAX_BYTES + MAX_BYTES / 4, held + " bytes");
+    }
+
+    private void putMany(String service, int count, int tagLength) {
+        for (int i = 0; i < count; i++) {
+            put(service, "i" + i, tagLength);
+        }
+    }
+
+    private void put(String service, String id, int tagLength) {
+        Instance instance = Instance.builder(service, id, new AgentIdentity("x", 1))
+                .address(service + "-" + id, 80)
+                .tags(List.of("t".repeat(tagLength)))
+                .build();
+        write(Records.key(service, id), Records.value(instance));
+    }
+
+    private void write(String key, String value) {
+        Pair before = store.get(key);
+        revision++;
+        Pair pair = new Pair(key, value, before == null ? revision : before.createRevision(), revision, lease);
+        store.put(key, pair);
+        notify(new Change(pair, false));
+    }
+
+    private void delete(String key) {
+        store.remove(key);
+        notify(new Change(new Pair(key, "", 0, ++revision, 0), true));
+    }
+
+    private void notify(Change change) {
+        if (watching) {
+            model.apply(revision, List.of(change));
+        }
+    }
+
+    private void list() {
+        model.replace(new Listing(revision, List.copyOf(store.values())), true);
+    }
+}
