@@ -6,6 +6,7 @@
 archive_kind() {
     case "$* $(env | grep '^\(ROLLCALL\|ETCD\)_')" in
         *https://* | *-cert* | *_CERT* | *-config-file* | *_CONFIG_FILE*) echo tls ;;
+        auto*) echo voter ;;
         *) echo "$1" ;;
     esac
 }
@@ -21,6 +22,17 @@ create_all_archives() {
         create_archive "$kind" || true
         [ -s "$(archive_of "$kind")" ] || die "cannot create $(archive_of "$kind"); agents start without it, only slower"
     done
+}
+
+# can_start FLAG...: whether an archive can be written, and the flags are valid. Otherwise the agent reports the error at once.
+can_start() {
+    [ -w "$home" ] || return
+    # shellcheck disable=SC2046 # one word for each variable
+    for word in "$@" $(env | grep '^\(ROLLCALL\|ETCD\)_'); do
+        [ ! -p "${word#*=}" ] || return 0 # only the agent may read a pipe
+    done
+    JAVA_TOOL_OPTIONS='' JDK_JAVA_OPTIONS='' _JAVA_OPTIONS='' "$java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx128m \
+        -Drollcall.checkOnly=true -jar "$home/rollcall.jar" "$@" </dev/null >/dev/null 2>&1
 }
 
 # create_archive KIND: starts an agent, which exits as soon as it is ready, and archives the classes that it has loaded.

@@ -2,7 +2,7 @@
 # does not start. Sizes are in MiB.
 #
 #   input      /proc/meminfo, /proc/self/cgroup, and what a JVM with the user's options prints for -XX:+PrintFlagsFinal
-#   variables  role: voter or client; release: the file of that name in the JDK
+#   variables  role: voter, client or auto; release: the file of that name in the JDK; cgroups: where control groups are mounted
 #   output     the memory that the process may use, and the options
 
 function min(a, b) { return a < b ? a : b }
@@ -25,10 +25,13 @@ function add(options,    list, i, flag) {
 
 # The memory of the machine, and the limits of control groups (version 1 or 2) and their parents
 /^MemTotal:/ { mib = int($2 / 1024) }
-sub(/^[0-9]+:(memory)?:/, "") {
+/^[0-9]+:(([^:]*,)?memory(,[^:]*)?)?:/ {
+    split($0, group, ":")
+    sub(/^[^:]*:[^:]*:/, "")
     do {
-        limit("/sys/fs/cgroup" $0 "/memory.max")
-        limit("/sys/fs/cgroup/memory" $0 "/memory.limit_in_bytes")
+        limit(cgroups $0 "/memory.max")
+        limit(cgroups "/memory" $0 "/memory.limit_in_bytes")
+        limit(cgroups "/" group[2] $0 "/memory.limit_in_bytes") # controllers that are mounted together
     } while (sub(/\/[^\/]*$/, ""))
 }
 # Flags that the user has set
@@ -40,10 +43,11 @@ sub(/^[0-9]+:(memory)?:/, "") {
 END {
     if ("MaxRAM" in user) mib = min(mib, user["MaxRAM"])
     small = mib < 192
-    voter = role == "voter"
+    voter = role == "voter" || (role == "auto" && mib >= 112)
+    if (role == "auto" && !voter) print "rollcall: a voter needs 112 MiB of memory, but the limit is " mib " MiB: raise it, or use --role client" | "cat >&2"
     least = voter ? 112 : 96
     if (mib < least && names !~ /MaxHeapSize|RAMPercentage/) {
-        print "rollcall: a " role " needs " least " MiB of memory, but its limit is " mib " MiB" | "cat >&2"
+        print "rollcall: a " (voter ? "voter" : "client") " needs " least " MiB of memory, but its limit is " mib " MiB" | "cat >&2"
         exit 1
     }
     # The heap gets a share of what the fixed part leaves: the JVM itself, compiled code, classes and threads.

@@ -20,9 +20,9 @@ final class MemoryGroup implements AutoCloseable {
      */
     static MemoryGroup create(int limitMiB) throws IOException {
         String own = Files.readAllLines(Path.of("/proc/self/cgroup")).stream()
-                .filter(line -> line.contains(":memory:"))
+                .filter(line -> line.matches("\\d+:([^:]*,)?memory[,:].*"))
                 .findFirst()
-                .map(line -> line.substring(line.indexOf(":memory:") + ":memory:".length()))
+                .map(line -> line.split(":", 3)[2])
                 .orElseThrow(() -> new IOException("no memory controller of version 1"));
         MemoryGroup group = new MemoryGroup(Files.createDirectory(Path.of(
                 "/sys/fs/cgroup/memory" + own,
