@@ -1,20 +1,30 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.config.WatchedFile;
 import dev.rollcall.agent.http.metrics.Metrics;
 import dev.rollcall.agent.tls.TlsCredentials;
 import io.vertx.core.Vertx;
 import java.util.List;
 
-/** Checks every second whether certificate files have changed, on a worker thread, and exports when certificates expire. */
+/** Checks every second whether certificates, passwords and other files have changed, on a worker thread, and exports when certificates expire. */
 final class CertificateRefresh {
     private static final long INTERVAL_MS = 1_000;
 
     private final Vertx vertx;
     private final List<TlsCredentials> all;
+    private final List<WatchedFile<?>> files;
 
     CertificateRefresh(Vertx vertx, List<TlsCredentials> all) {
         this.vertx = vertx;
         this.all = all;
+        this.files = List.of();
+    }
+
+    CertificateRefresh(Vertx vertx, AgentConfig config) {
+        this.vertx = vertx;
+        this.all = config.tls().all();
+        this.files = config.files();
     }
 
     void start(Metrics metrics) {
@@ -34,7 +44,7 @@ final class CertificateRefresh {
                         credentials.name());
             }
         }
-        if (!all.isEmpty()) {
+        if (!all.isEmpty() || !files.isEmpty()) {
             refresh();
         }
     }
@@ -43,6 +53,7 @@ final class CertificateRefresh {
     private void refresh() {
         vertx.executeBlocking(() -> {
                     all.forEach(TlsCredentials::refresh);
+                    files.forEach(WatchedFile::refresh);
                     return all;
                 })
                 .onComplete(done -> vertx.setTimer(INTERVAL_MS, id -> refresh()));

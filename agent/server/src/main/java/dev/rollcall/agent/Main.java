@@ -9,6 +9,8 @@ import dev.rollcall.agent.config.flags.ConfigLoader;
 import dev.rollcall.agent.config.flags.FlagHelp;
 import dev.rollcall.agent.log.Logging;
 import dev.rollcall.agent.runtime.UndecodedText;
+import dev.rollcall.agent.runtime.UnsafeWarning;
+import dev.rollcall.net.text.PlainText;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
@@ -24,6 +26,9 @@ import org.slf4j.LoggerFactory;
 public final class Main {
     /** Exit code for invalid arguments. */
     static final int USAGE = 2;
+
+    /** Set by the launcher, which checks the flags before it spends time on an archive. */
+    private static final String CHECK_ONLY = "rollcall.checkOnly";
 
     private static final String NETTY_JFR = "io.netty.jfr.enabled";
 
@@ -43,7 +48,9 @@ public final class Main {
     }
 
     public static void main(String[] args) {
-        int exit = new Main(System.getenv(), System.out, System.err, Main::runAgent).run(List.of(args));
+        UnsafeWarning.suppress();
+        ToIntFunction<AgentConfig> agent = Boolean.getBoolean(CHECK_ONLY) ? config -> 0 : Main::runAgent;
+        int exit = new Main(System.getenv(), System.out, System.err, agent).run(List.of(args));
         System.out.flush();
         System.exit(exit);
     }
@@ -60,7 +67,7 @@ public final class Main {
             Logging.configure(
                     config.log().outputs(), config.log().format(), config.log().level());
         } catch (UncheckedIOException e) {
-            System.err.println("rollcall: --log-outputs: " + e.getMessage());
+            System.err.println("rollcall: --log-outputs: " + PlainText.escape(String.valueOf(e.getMessage())));
             return USAGE;
         }
         try {
@@ -75,11 +82,16 @@ public final class Main {
     int run(List<String> args) {
         String undecoded = UndecodedText.find(args, environment);
         if (undecoded != null) {
-            err.println("rollcall: " + undecoded);
+            report(undecoded);
             return USAGE;
         }
         if (args.isEmpty()) {
-            return ConfigLoader.hasAgentVariables(environment) ? agent(args) : help();
+            if (ConfigLoader.hasAgentVariables(environment)) {
+                return agent(args);
+            }
+            help();
+            ConfigLoader.unknownVariables(environment).forEach(this::report);
+            return 0;
         }
         String first = args.get(0);
         if (first.equals("agent")) {
@@ -119,10 +131,15 @@ public final class Main {
         try {
             config = ConfigLoader.load(args.toArray(String[]::new), environment);
         } catch (ConfigException e) {
-            err.println("rollcall: " + e.line());
+            ConfigLoader.unknownVariables(environment).forEach(this::report);
+            report(e.line());
             return USAGE;
         }
         return agent.applyAsInt(config);
+    }
+
+    private void report(String problem) {
+        err.println("rollcall: " + PlainText.escape(problem).replaceAll("://[^/@\\s]+@", "://(hidden)@"));
     }
 
     private int commands(List<String> args) {

@@ -14,28 +14,50 @@ import dev.rollcall.storage.api.WatchResponse;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Adds a user's auth token to the calls of a backend. Logs in when the store requires it, and again when the token has
  * expired. A refused call had no effect and is repeated once. May be called from any event loop.
  */
 public final class AuthenticatedBackend implements Backend {
+    private static final Logger log = LoggerFactory.getLogger(AuthenticatedBackend.class);
+
     /** Errors that a new token can resolve. */
     private static final List<String> LOGIN_REQUIRED = List.of(
             EtcdError.USER_EMPTY.text(), EtcdError.INVALID_AUTH_TOKEN.text(), EtcdError.AUTH_OLD_REVISION.text());
 
     private final Backend backend;
-    private final AuthenticateRequest credentials;
+    private final String user;
+    private final Supplier<String> password;
+    private final String source;
     private final AtomicReference<@Nullable Future<String>> login = new AtomicReference<>();
     private volatile @Nullable String token;
+    /** The password that was accepted last; at first, the initial one. */
+    private volatile String acceptedPassword;
+    /** The password whose refusal was logged. */
+    private volatile @Nullable String refusedPassword;
 
     public AuthenticatedBackend(Backend backend, String user, String password) {
+        this(backend, user, () -> password, "the configuration");
+    }
+
+    /**
+     * Creates a backend whose password can change. While the store refuses a new password, logins use the previous one, so that
+     * all clients can get the new password before the store does.
+     *
+     * @param password returns the current password without blocking
+     * @param source where the password comes from, for the log
+     */
+    public AuthenticatedBackend(Backend backend, String user, Supplier<String> password, String source) {
         this.backend = backend;
-        this.credentials = AuthenticateRequest.newBuilder()
-                .setName(user)
-                .setPassword(password)
-                .build();
+        this.user = user;
+        this.password = password;
+        this.source = source;
+        this.acceptedPassword = password.get();
     }
 
     @Override
@@ -62,8 +84,33 @@ public final class AuthenticatedBackend implements Backend {
         if (running != null) {
             return running;
         }
-        Future<String> started = backend.unary(EtcdMethod.AUTHENTICATE, credentials.toByteArray(), with(null, context))
+        String newest = password.get();
+        String previous = acceptedPassword;
+        Future<String> started = authenticate(newest, context).recover(failure -> {
+            if (!(failure instanceof EtcdException error && error.text().equals(EtcdError.AUTH_FAILED.text()))) {
+                return Future.failedFuture(failure);
+            }
+            if (!newest.equals(refusedPassword)) {
+                refusedPassword = newest;
+                log.warn(
+                        "the store refuses user {} with the password in {}: correct the password or the user",
+                        user,
+                        source);
+            }
+            return previous.equals(newest) ? Future.failedFuture(failure) : authenticate(previous, context);
+        });
+        login.set(started);
+        return started.onSuccess(issued -> token = issued).onComplete(done -> login.compareAndSet(started, null));
+    }
+
+    private Future<String> authenticate(String tried, CallContext context) {
+        AuthenticateRequest request = AuthenticateRequest.newBuilder()
+                .setName(user)
+                .setPassword(tried)
+                .build();
+        return backend.unary(EtcdMethod.AUTHENTICATE, request.toByteArray(), with(null, context))
                 .compose(response -> {
+                    acceptedPassword = tried;
                     try {
                         return Future.succeededFuture(
                                 AuthenticateResponse.parseFrom(response).getToken());
@@ -71,8 +118,6 @@ public final class AuthenticatedBackend implements Backend {
                         return Future.failedFuture(e);
                     }
                 });
-        login.set(started);
-        return started.onSuccess(issued -> token = issued).onComplete(done -> login.compareAndSet(started, null));
     }
 
     @Override

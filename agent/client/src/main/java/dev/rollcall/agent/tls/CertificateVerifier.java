@@ -1,7 +1,11 @@
 package dev.rollcall.agent.tls;
 
 import java.net.Socket;
+import java.security.cert.CertPathBuilderException;
+import java.security.cert.CertPathValidatorException;
+import java.security.cert.CertPathValidatorException.BasicReason;
 import java.security.cert.CertificateException;
+import java.security.cert.PKIXReason;
 import java.security.cert.X509Certificate;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
@@ -26,7 +30,11 @@ final class CertificateVerifier extends X509ExtendedTrustManager {
         if (trust.authorities().getAcceptedIssuers().length == 0) {
             throw new CertificateException("no trusted certificate authority is valid now");
         }
-        check.run(trust.authorities());
+        try {
+            check.run(trust.authorities());
+        } catch (CertificateException e) {
+            throw explained(side, chain, e);
+        }
         for (X509Certificate certificate : chain) {
             if (trust.revoked().contains(certificate.getSerialNumber())) {
                 throw new CertificateException("certificate "
@@ -47,6 +55,40 @@ final class CertificateVerifier extends X509ExtendedTrustManager {
                     chain[0].getSubjectX500Principal() + " is valid for none of the allowed hosts "
                             + verification.allowedHosts());
         }
+    }
+
+    /** A refusal whose message says more than those of its causes. */
+    static final class RefusedException extends CertificateException {
+        RefusedException(String message, CertificateException cause) {
+            super(message, cause);
+        }
+    }
+
+    /** The JDK's messages about a chain name neither the certificate nor its authority. */
+    private static CertificateException explained(String side, X509Certificate[] chain, CertificateException failure) {
+        Throwable cause = failure.getCause();
+        if (cause == null) {
+            return failure;
+        }
+        CertPathValidatorException.Reason reason =
+                cause instanceof CertPathValidatorException invalid ? invalid.getReason() : BasicReason.UNSPECIFIED;
+        String which = side + " certificate of " + chain[0].getSubjectX500Principal();
+        if (cause instanceof CertPathBuilderException
+                || reason == PKIXReason.NO_TRUST_ANCHOR
+                || reason == BasicReason.INVALID_SIGNATURE) {
+            return new RefusedException(
+                    which + " is signed by an unknown authority, " + chain[chain.length - 1].getIssuerX500Principal()
+                            + " (" + cause.getMessage()
+                            + "): trust that authority, or use a certificate of a trusted one",
+                    failure);
+        }
+        if (cause.getCause() != null && (reason == BasicReason.EXPIRED || reason == BasicReason.NOT_YET_VALID)) {
+            return new RefusedException(
+                    which + " has expired or is not yet valid: "
+                            + cause.getCause().getMessage(),
+                    failure);
+        }
+        return failure;
     }
 
     /** Begins like etcd's log, which tools may search. */

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.tls;
 
+import dev.rollcall.net.text.TextFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -129,7 +130,8 @@ public final class Pem {
     static List<X509CRL> revocationLists(byte[] content) throws IOException {
         return parse(content, encoded -> {
             List<X509CRL> lists = new ArrayList<>();
-            for (CRL list : CertificateFactory.getInstance("X.509").generateCRLs(new ByteArrayInputStream(encoded))) {
+            for (CRL list : CertificateFactory.getInstance("X.509")
+                    .generateCRLs(new ByteArrayInputStream(TextFile.pem(encoded)))) {
                 lists.add((X509CRL) list);
             }
             if (lists.isEmpty()) {
@@ -152,8 +154,8 @@ public final class Pem {
 
     private static List<Object> objects(byte[] content) throws IOException {
         List<Object> objects = new ArrayList<>();
-        try (PEMParser parser =
-                new PEMParser(new InputStreamReader(new ByteArrayInputStream(content), StandardCharsets.ISO_8859_1))) {
+        try (PEMParser parser = new PEMParser(
+                new InputStreamReader(new ByteArrayInputStream(TextFile.pem(content)), StandardCharsets.ISO_8859_1))) {
             for (Object next = parser.readObject(); next != null; next = parser.readObject()) {
                 objects.add(next);
             }

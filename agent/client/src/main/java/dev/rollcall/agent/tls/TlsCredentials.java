@@ -1,5 +1,6 @@
 package dev.rollcall.agent.tls;
 
+import dev.rollcall.net.text.TextFile;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.NotSslRecordException;
@@ -14,8 +15,6 @@ import io.vertx.core.net.SSLOptions;
 import io.vertx.core.net.ServerSSLOptions;
 import io.vertx.core.net.TrustOptions;
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -54,9 +53,11 @@ public final class TlsCredentials {
     private static final Duration EXPIRY_WARNING = Duration.ofDays(30);
 
     private static final Duration WARNING_INTERVAL = Duration.ofDays(1);
-    private static final long MAX_FILE_BYTES = 16 << 20;
+    private static final int MAX_FILE_MIB = 16;
     /** An alert of the other side in the messages of BoringSSL and of the JDK. */
     private static final Pattern ALERT = Pattern.compile("(?:V[13]_ALERT_|fatal alert: )(\\w+)");
+    /** Alerts with which TLS libraries refuse a certificate of an unknown authority. */
+    private static final Set<String> UNTRUSTED = Set.of("unknown ca", "certificate unknown", "bad certificate");
 
     private final String name;
     private final TlsSettings settings;
@@ -262,13 +263,21 @@ public final class TlsCredentials {
             if (cause instanceof NotSslRecordException) {
                 return "the other side does not use TLS"; // the message contains what it sent, such as a password
             }
+            if (cause instanceof CertificateVerifier.RefusedException) {
+                return String.valueOf(cause.getMessage());
+            }
             reason = cause.getMessage() == null ? reason : cause.getMessage();
         }
         Matcher alert = ALERT.matcher(reason);
-        return alert.find()
-                ? "remote error: tls: "
-                        + alert.group(1).toLowerCase(Locale.ROOT).replace('_', ' ')
-                : reason;
+        if (!alert.find()) {
+            return reason;
+        }
+        String name = alert.group(1).toLowerCase(Locale.ROOT).replace('_', ' ');
+        return "remote error: tls: " + name
+                + (UNTRUSTED.contains(name)
+                        ? " (the other side does not accept the certificate, as when another authority has signed it; its log has"
+                                + " the reason)"
+                        : "");
     }
 
     private <T> T required(@Nullable T server) {
@@ -317,17 +326,11 @@ public final class TlsCredentials {
 
     private static byte[] read(String file) throws IOException {
         try {
-            Path path = Path.of(file);
-            if (Files.size(path) > MAX_FILE_BYTES) {
-                throw new IOException("is larger than 16 MiB");
-            }
-            return Files.readAllBytes(path);
-        } catch (NoSuchFileException e) {
-            throw new IOException("cannot read " + file + ": it does not exist", e);
-        } catch (AccessDeniedException e) {
-            throw new IOException("cannot read " + file + ": permission denied", e);
+            return TextFile.bytes(Path.of(file), MAX_FILE_MIB);
         } catch (IOException e) {
-            throw new IOException("cannot read " + file + ": " + e.getMessage(), e);
+            throw e.getCause() instanceof NoSuchFileException
+                    ? new IOException("cannot read " + file + ": it does not exist", e)
+                    : e;
         }
     }
 

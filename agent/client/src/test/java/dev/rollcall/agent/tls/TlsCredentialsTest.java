@@ -340,6 +340,56 @@ class TlsCredentialsTest {
     }
 
     @Test
+    void readsFilesAsPeopleSaveThem() throws Exception {
+        String other = CertificateAuthority.create("other", TestCertificates.valid(-1, 1))
+                .pem()
+                .certificate();
+        String ca = Files.readString(directory.resolve("ca.crt"));
+        String crl = certificates.revoke("alice");
+        TlsSettings.KeyFiles bob = certificates.issue("bob", Use.CLIENT, List.of(), TestCertificates.valid(-1, 1));
+        for (String file : List.of(server.key(), crl)) {
+            String windows = "\uFEFF" + Files.readString(Path.of(file)).replace("\n", "\r\n");
+            Files.writeString(Path.of(file), windows, StandardCharsets.UTF_16LE);
+        }
+        certificates.write(
+                "server.crt",
+                Files.readString(Path.of(server.certificate()))
+                        .replace("\n", " \n")
+                        .indent(4));
+        for (String bundle : List.of("\uFEFF" + ca, other + "\uFEFF" + ca, other.strip() + ca.strip())) {
+            certificates.write("ca.crt", bundle);
+            TlsCredentials strict = server(server, new TlsSettings.Verification(true, true, List.of(), List.of()), crl);
+            connect(client(bob), strict, "n1.example");
+            assertRefused(client(client), strict, "n1.example", "is revoked");
+        }
+    }
+
+    @Test
+    void readsNoFileInPart() throws Exception {
+        String ca = Files.readString(directory.resolve("ca.crt"));
+        for (String damaged : List.of(ca.substring(0, 99), ca.substring(99), ca.substring(2))) {
+            certificates.write("ca.crt", ca + damaged);
+            String message = assertThrows(IOException.class, () -> client(null)).toString();
+            assertTrue(message.contains("ca.crt") && message.contains("END CERTIFICATE"), message);
+        }
+    }
+
+    @Test
+    void reasonNamesCertificateAndUnknownAuthority() throws Exception {
+        for (String authority : List.of("test", "other")) {
+            CertificateAuthority other = CertificateAuthority.create(authority, TestCertificates.valid(-1, 1));
+            TlsCredentials foreign = client(certificates.write(
+                    "bob", other.issue("bob", Use.CLIENT, List.of(), TestCertificates.valid(-1, 1))));
+            String reason = TlsCredentials.failureReason(
+                    assertThrows(SSLException.class, () -> connect(foreign, requiringClients(), "n1.example")));
+            assertTrue(
+                    reason.matches("client certificate of CN=bob.* is signed by an unknown authority, .*CN=" + authority
+                            + ".*"),
+                    reason);
+        }
+    }
+
+    @Test
     void reasonOfFailureContainsNothingThatWasReceived() {
         Throwable failure = new DecoderException(new NotSslRecordException("not an SSL/TLS record: 736563726574"));
         assertEquals("the other side does not use TLS", TlsCredentials.failureReason(failure));

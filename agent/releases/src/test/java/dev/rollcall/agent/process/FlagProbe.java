@@ -118,6 +118,9 @@ final class FlagProbe {
         if (result.exit() != 0) {
             return result.output().strip();
         }
+        if (result.output().contains(variable[0] + " is unknown")) {
+            return "it is unknown";
+        }
         if (result.output().contains(variable[0])
                 || run(words[1], "", Map.of(variable[0], "invalid"), flag)
                         .output()

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param discovery registered services, queries and DNS
  * @param auth authentication of clients
  * @param log destinations and format of the log, and what is logged at startup
+ * @param files files other than certificates that can change while the agent runs
  */
 public record AgentConfig(
         Identity identity,
@@ -33,7 +35,8 @@ public record AgentConfig(
         Limits limits,
         Discovery discovery,
         Auth auth,
-        Log log) {
+        Log log,
+        List<WatchedFile<?>> files) {
 
     /** The same configuration with other settings for the first start of a member. */
     public AgentConfig withBootstrap(Bootstrap bootstrap) {
@@ -53,7 +56,7 @@ public record AgentConfig(
     }
 
     private AgentConfig with(Identity otherIdentity, Cluster otherCluster) {
-        return new AgentConfig(otherIdentity, storage, listen, tls, otherCluster, limits, discovery, auth, log);
+        return new AgentConfig(otherIdentity, storage, listen, tls, otherCluster, limits, discovery, auth, log, files);
     }
 
     /**
@@ -183,12 +186,22 @@ public record AgentConfig(
      */
     public record Jwt(
             String method,
-            @Nullable String publicKey,
-            @Nullable String privateKey,
+            @Nullable WatchedFile<byte[]> publicKey,
+            @Nullable WatchedFile<byte[]> privateKey,
             Duration ttl) {}
 
-    /** Name and password of a user. Its text does not contain the password. */
-    public record Credentials(String user, String password) {
+    /**
+     * Name and password of a user. Its text does not contain the password.
+     *
+     * @param passwords returns the current password
+     * @param source the flag that provides the password
+     */
+    public record Credentials(String user, Supplier<String> passwords, String source) {
+        /** The current password. */
+        public String password() {
+            return passwords.get();
+        }
+
         @Override
         public String toString() {
             return user;

@@ -5,9 +5,11 @@ import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.ByteArrayOutputStream;
+import dev.rollcall.net.text.PlainText;
 import java.io.IOException;
+import java.io.StringWriter;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -29,7 +31,7 @@ final class JsonLogEncoder extends EncoderBase<ILoggingEvent> {
 
     @Override
     public byte[] encode(ILoggingEvent event) {
-        ByteArrayOutputStream line = new ByteArrayOutputStream(256);
+        StringWriter line = new StringWriter(256);
         try (JsonGenerator object = json.createGenerator(line)) {
             object.writeStartObject();
             object.writeStringField("level", event.getLevel().toString().toLowerCase(Locale.ROOT));
@@ -49,10 +51,10 @@ final class JsonLogEncoder extends EncoderBase<ILoggingEvent> {
                 object.writeStringField("error", ThrowableProxyUtil.asString(event.getThrowableProxy()));
             }
             object.writeEndObject();
-            object.writeRaw('\n');
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot write to a byte array", e);
+            throw new UncheckedIOException("cannot write to a string", e);
         }
-        return line.toByteArray();
+        // JSON itself allows most of the characters that control a terminal.
+        return (PlainText.escape(line.toString()) + '\n').getBytes(StandardCharsets.UTF_8);
     }
 }

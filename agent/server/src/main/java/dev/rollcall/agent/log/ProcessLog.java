@@ -10,6 +10,7 @@ import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.channels.WritableByteChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -58,12 +59,11 @@ public final class ProcessLog {
 
     private static WritableByteChannel open(String output) {
         try {
-            FileOutputStream stream = switch (output) {
-                case "stderr" -> new FileOutputStream(FileDescriptor.err);
-                case "stdout" -> new FileOutputStream(FileDescriptor.out);
-                default -> new FileOutputStream(output, true);
+            return switch (output) {
+                case "stderr" -> new FileOutputStream(FileDescriptor.err).getChannel();
+                case "stdout" -> new FileOutputStream(FileDescriptor.out).getChannel();
+                default -> new LogFile(Path.of(output));
             };
-            return stream.getChannel();
         } catch (FileNotFoundException e) {
             throw new UncheckedIOException(e.getMessage(), e);
         }

@@ -3,6 +3,7 @@ package dev.rollcall.agent.log;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
+import dev.rollcall.net.text.PlainText;
 import java.nio.charset.StandardCharsets;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
@@ -49,12 +50,23 @@ final class TextLogEncoder extends EncoderBase<ILoggingEvent> {
         }
         line.append('\n');
         if (event.getThrowableProxy() != null) {
-            line.append(ThrowableProxyUtil.asString(event.getThrowableProxy()));
+            appendStackTrace(line, ThrowableProxyUtil.asString(event.getThrowableProxy()));
         }
         return line.toString().getBytes(StandardCharsets.UTF_8);
     }
 
+    /** Further lines of a message are indented, so that they cannot pass for log lines. */
+    private static void appendStackTrace(StringBuilder text, String trace) {
+        List<String> lines = trace.lines().toList();
+        for (int i = 0; i < lines.size(); i++) {
+            String line = lines.get(i);
+            text.append(i == 0 || line.startsWith("Caused by: ") ? "" : "\t")
+                    .append(PlainText.escape(line.stripLeading()))
+                    .append('\n');
+        }
+    }
+
     private static String oneLine(Object text) {
-        return LINE_BREAKS.matcher(String.valueOf(text)).replaceAll(" ");
+        return PlainText.escape(LINE_BREAKS.matcher(String.valueOf(text)).replaceAll(" "));
     }
 }

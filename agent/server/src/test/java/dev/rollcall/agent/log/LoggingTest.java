@@ -14,6 +14,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -58,6 +60,27 @@ class LoggingTest {
         assertTrue(ready.getString("ts").endsWith("Z"));
         assertEquals("two\nlines", new JsonObject(logged.get(1)).getString("msg"));
         assertTrue(new JsonObject(logged.get(2)).getString("error").contains("IllegalStateException: why"));
+    }
+
+    @ParameterizedTest
+    @EnumSource(LogFormat.class)
+    void textOfUsersStaysText(LogFormat format) {
+        String text = "a\u001b[2J\u009b\u202e\u2028\u007fü\nforged";
+        System.setErr(new PrintStream(lines, true, StandardCharsets.UTF_8));
+        configure(format, LogLevel.INFO);
+        LoggerFactory.getLogger(LoggingTest.class)
+                .atWarn()
+                .addKeyValue("key", text)
+                .setCause(new IllegalStateException(text, new IllegalArgumentException(text)))
+                .log(text);
+        String logged = lines.toString(StandardCharsets.UTF_8);
+        assertTrue(logged.matches("[ -~ü\n\t]+"), logged);
+        assertFalse(logged.contains("\nforged"), logged);
+        if (format == LogFormat.JSON) {
+            assertEquals(text, new JsonObject(logged).getString("msg"));
+        } else {
+            assertTrue(logged.contains("a\\u001b[2J\\u009b\\u202e\\u2028\\u007fü forged key=a"), logged);
+        }
     }
 
     @Test

@@ -8,6 +8,7 @@ import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.core.Appender;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -31,6 +32,19 @@ class ProcessLogTest {
         assertEquals("before\none\ntwo\n", Files.readString(old));
         assertEquals("one\ntwo\n", Files.readString(fresh));
         assertEquals(dropped + 2, ProcessLog.droppedLines());
+    }
+
+    @Test
+    void followsRotatedFile(@TempDir Path directory) throws Exception {
+        Path file = directory.resolve("agent.log");
+        try (LogFile log = new LogFile(file)) {
+            log.write(StandardCharsets.UTF_8.encode("one"));
+            Path rotated = Files.move(file, directory.resolve("agent.log.1"));
+            log.write(StandardCharsets.UTF_8.encode(" line\n"));
+            log.write(StandardCharsets.UTF_8.encode("two\n"));
+            assertEquals("one line\n", Files.readString(rotated));
+            assertEquals("two\n", Files.readString(file));
+        }
     }
 
     private PatternLayoutEncoder encoder() {

@@ -2,6 +2,10 @@ package dev.rollcall.agent.config.flags;
 
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfigException;
+import dev.rollcall.agent.config.WatchedFile;
+import dev.rollcall.net.text.TextFile;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -16,9 +20,12 @@ final class AuthFlags {
 
     private AuthFlags() {}
 
-    static AgentConfig.Auth read(Settings settings) throws ConfigException {
+    static AgentConfig.Auth read(Settings settings, List<String> warnings) throws ConfigException {
         return new AgentConfig.Auth(
-                Values.read(settings.get(Flag.AUTH_TOKEN), Optional.<AgentConfig.Jwt>empty(), AuthFlags::jwt)
+                Values.read(
+                                settings.get(Flag.AUTH_TOKEN),
+                                Optional.<AgentConfig.Jwt>empty(),
+                                text -> jwt(text, settings))
                         .orElse(null),
                 Values.read(
                         settings.get(Flag.AUTH_TOKEN_TTL),
@@ -26,12 +33,12 @@ final class AuthFlags {
                         text -> Duration.ofSeconds(Values.number(text, 1, Integer.MAX_VALUE))),
                 Values.read(settings.get(Flag.BCRYPT_COST), AgentConfig.Auth.DEFAULT.bcryptCost(), text ->
                         (int) Values.number(text, 4, 31)),
-                credentials(settings, Flag.AGENT_USER, Flag.AGENT_PASSWORD_FILE),
-                credentials(settings, Flag.READ_USER, Flag.READ_PASSWORD_FILE));
+                credentials(settings, Flag.AGENT_USER, Flag.AGENT_PASSWORD_FILE, warnings),
+                credentials(settings, Flag.READ_USER, Flag.READ_PASSWORD_FILE, warnings));
     }
 
     /** Parses {@code simple} or {@code jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256,ttl=10m}. */
-    private static Optional<AgentConfig.Jwt> jwt(String text) throws ConfigException {
+    private static Optional<AgentConfig.Jwt> jwt(String text, Settings settings) throws ConfigException {
         List<String> parts = Values.list(text);
         if (Values.word(parts.isEmpty() ? "" : parts.get(0), "simple", "jwt").equals("simple")) {
             return Optional.empty();
@@ -53,11 +60,24 @@ final class AuthFlags {
         }
         String ttl = options.get("ttl");
         return Optional.of(new AgentConfig.Jwt(
-                method, options.get("pub-key"), options.get("priv-key"), ttl == null ? JWT_TTL : Values.duration(ttl)));
+                method,
+                key(options.get("pub-key"), settings),
+                key(options.get("priv-key"), settings),
+                ttl == null ? JWT_TTL : Values.duration(ttl)));
     }
 
-    private static AgentConfig.@Nullable Credentials credentials(Settings settings, Flag user, Flag file)
-            throws ConfigException {
+    /** Only a member loads the file. */
+    private static @Nullable WatchedFile<byte[]> key(@Nullable String name, Settings settings) {
+        if (name == null) {
+            return null;
+        }
+        WatchedFile<byte[]> file = new WatchedFile<>("--auth-token", Path.of(name), (path, content) -> content);
+        settings.files().add(file);
+        return file;
+    }
+
+    private static AgentConfig.@Nullable Credentials credentials(
+            Settings settings, Flag user, Flag file, List<String> warnings) throws ConfigException {
         Settings.Setting name = settings.get(user);
         Settings.Setting password = settings.get(file);
         if (name == null && password == null) {
@@ -66,7 +86,20 @@ final class AuthFlags {
         if (name == null || password == null) {
             throw new ConfigException("--" + user.flag() + " and --" + file.flag() + " are needed together");
         }
-        return new AgentConfig.Credentials(
-                Values.read(name, "", text -> text), Values.read(password, "", Values::firstLine));
+        WatchedFile<String> text = new WatchedFile<>("--" + file.flag(), Path.of(password.value()), TextFile::decode);
+        try {
+            text.load();
+        } catch (IOException e) {
+            throw password.wrong(String.valueOf(e.getMessage()));
+        }
+        if (firstLine(text.value()).isEmpty() || text.value().strip().contains("\n")) {
+            warnings.add(text + " does not have exactly one line: only its first line is the password");
+        }
+        settings.files().add(text);
+        return new AgentConfig.Credentials(name.value(), () -> firstLine(text.value()), text.toString());
+    }
+
+    private static String firstLine(String text) {
+        return text.lines().findFirst().orElse("");
     }
 }

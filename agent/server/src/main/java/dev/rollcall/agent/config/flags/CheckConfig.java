@@ -1,6 +1,7 @@
 package dev.rollcall.agent.config.flags;
 
 import dev.rollcall.agent.config.ConfigException;
+import dev.rollcall.agent.config.ShellWords;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTls;
@@ -8,9 +9,10 @@ import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.StatusCodes;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -33,9 +35,9 @@ final class CheckConfig {
     private CheckConfig() {}
 
     /** Parses a URL, {@code exec:PROGRAM ARGS} or {@code ttl:TIME}. */
-    static CheckAction parse(String text) throws ConfigException {
+    static CheckAction parse(String text, Consumer<String> warnings) throws ConfigException {
         if (text.startsWith(EXEC)) {
-            return command(text.substring(EXEC.length()));
+            return command(text.substring(EXEC.length()), warnings);
         }
         if (text.startsWith(TTL)) {
             return new CheckAction.Ttl(Values.duration(text.substring(TTL.length())));
@@ -45,7 +47,7 @@ final class CheckConfig {
 
     /**
      * Splits the value of a variable into checks. A comma in the path or query of an HTTP URL belongs to that URL, unless a
-     * valid check follows it.
+     * valid check follows it. The same holds for a comma between the quotes of a command.
      *
      * @param warnings receives a warning if a comma can be meant either way
      */
@@ -62,7 +64,9 @@ final class CheckConfig {
                     && URL_WITH_PATH.matcher(checks.get(last)).matches()
                     && !Character.isWhitespace(part.charAt(0));
             // The warnings must not contain the URL, which can have a secret.
-            if (inUrl && !isCheck(part.strip())) {
+            if (last >= 0 && isInQuotes(checks.get(last)) && !isCheck(part.strip())) {
+                checks.set(last, checks.get(last) + commas + part);
+            } else if (inUrl && !isCheck(part.strip())) {
                 checks.set(last, checks.get(last) + commas + part.strip());
                 if (part.contains(":")) {
                     warnings.add(variable + ": the text after a comma is not a valid check, so it is part of the URL of"
@@ -73,30 +77,43 @@ final class CheckConfig {
                     warnings.add(variable + ": a comma ends the query of check " + checks.size() + " and starts another"
                             + " check: write %2C for a comma in the URL, or a space after a comma between checks");
                 }
-                checks.add(part.strip());
+                checks.add(isInQuotes(part.stripLeading()) ? part.stripLeading() : part.strip());
             }
             commas.setLength(0);
         }
         return checks;
     }
 
+    private static boolean isInQuotes(String start) {
+        return start.startsWith(EXEC) && !ShellWords.of(start).complete();
+    }
+
     private static boolean isCheck(String text) {
         try {
-            parse(text);
+            parse(text, warning -> {});
             return true;
         } catch (ConfigException | InvalidServiceException e) {
             return false;
         }
     }
 
-    /** Splits a command at spaces; there are no quotes. */
-    private static CheckAction.Command command(String line) {
-        return new CheckAction.Command(Arrays.asList(line.strip().split("\\s+", -1)));
+    /** The warnings must not contain the arguments, which can be secrets. */
+    private static CheckAction.Command command(String line, Consumer<String> warnings) {
+        ShellWords split = ShellWords.of(line);
+        if (!split.complete()) {
+            warnings.accept(
+                    "a quote is not closed, so the command is split at every space: close it, or write \\ before it");
+            return new CheckAction.Command(Arrays.asList(line.strip().split("\\s+", -1)));
+        }
+        if (split.needsShell()) {
+            warnings.accept("the command runs without a shell, so |, >, && and $ are plain text: use sh -c 'COMMAND'");
+        }
+        return new CheckAction.Command(split.words());
     }
 
     /** Parses an entry of {@code checks} in the services file. */
-    static CheckDefinition parse(YamlNode.Mapping mapping) throws ConfigException {
-        ServicesFile.requireKnown(mapping, KNOWN);
+    static CheckDefinition parse(YamlNode.Mapping given, Consumer<String> warnings) throws ConfigException {
+        YamlNode.Mapping mapping = ServicesFile.known(given, KNOWN);
         List<String> types =
                 TYPES.stream().filter(mapping.entries()::containsKey).toList();
         if (types.size() != 1) {
@@ -105,7 +122,8 @@ final class CheckConfig {
         String type = types.get(0);
         requireSuitable(mapping, type);
         try {
-            CheckDefinition.Builder check = CheckDefinition.of(action(mapping, type));
+            CheckDefinition.Builder check = CheckDefinition.of(
+                    action(mapping, type, warning -> warnings.accept(mapping.place() + ": " + warning)));
             for (YamlNode.Entry entry : mapping.entries().values()) {
                 apply(check, entry);
             }
@@ -128,42 +146,49 @@ final class CheckConfig {
         }
     }
 
-    private static CheckAction action(YamlNode.Mapping mapping, String type) throws ConfigException {
+    private static CheckAction action(YamlNode.Mapping mapping, String type, Consumer<String> warnings)
+            throws ConfigException {
         YamlNode.Entry entry = entry(mapping, type);
         return switch (type) {
             case "http" -> http(mapping, ServicesFile.text(entry));
             case "command" ->
-                entry.value() instanceof YamlNode.Sequence args
-                        ? new CheckAction.Command(texts(args.items()))
-                        : command(ServicesFile.text(entry));
+                entry.value() instanceof YamlNode.Sequence
+                        ? new CheckAction.Command(texts(entry))
+                        : command(ServicesFile.text(entry), warnings);
             case "ttl" -> new CheckAction.Ttl(ServicesFile.read(entry, Values::duration));
-            default -> connection(mapping, type, ServicesFile.text(entry));
+            default -> connection(mapping, type, ServicesFile.text(entry), warnings);
         };
     }
 
     /** Parses a tcp or grpc check, whose target may have a scheme. */
-    private static CheckAction connection(YamlNode.Mapping mapping, String type, String target) throws ConfigException {
+    private static CheckAction connection(
+            YamlNode.Mapping mapping, String type, String target, Consumer<String> warnings) throws ConfigException {
         String tlsScheme = type.equals("tcp") ? "tls://" : "grpcs://";
         boolean tls = mapping.entries().containsKey("tls")
                 ? ServicesFile.read(entry(mapping, "tls"), Values::bool)
                 : TLS.stream().anyMatch(mapping.entries()::containsKey);
-        String url = target.contains("://") ? target : (tls ? tlsScheme : type + "://") + target;
+        String plainScheme = type + "://";
+        String scheme = target.contains("://") ? target.substring(0, target.indexOf("://") + "://".length()) : "";
+        String url = target;
+        if (scheme.isEmpty() || scheme.equalsIgnoreCase(plainScheme)) {
+            url = (tls ? tlsScheme : plainScheme) + target.substring(scheme.length());
+        } else if (!scheme.equalsIgnoreCase(tlsScheme)) {
+            warnings.accept("the scheme " + scheme + " overrides the key '" + type + "': make them agree");
+        } else if (!tls && mapping.entries().containsKey("tls")) {
+            warnings.accept("'tls: false' is ignored because of " + scheme + ": remove one of them");
+        }
         CheckTls options = tls(mapping);
         CheckAction action = CheckAction.parse(url);
         return options == null ? action : action.withTls(options);
     }
 
     private static CheckAction http(YamlNode.Mapping mapping, String url) throws ConfigException {
-        Map<String, List<String>> headers = new LinkedHashMap<>();
+        Map<String, List<String>> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         if (mapping.entries().containsKey("headers")) {
             YamlNode.Entry given = entry(mapping, "headers");
             for (YamlNode.Entry header :
                     ServicesFile.mapping(given.value(), "headers").entries().values()) {
-                headers.put(
-                        header.key(),
-                        header.value() instanceof YamlNode.Sequence values
-                                ? texts(values.items())
-                                : List.of(ServicesFile.text(header)));
+                headers.computeIfAbsent(header.key(), name -> new ArrayList<>()).addAll(texts(header));
             }
         }
         return new CheckAction.Http(
@@ -171,7 +196,9 @@ final class CheckConfig {
                 optional(mapping, "method", "GET"),
                 headers,
                 optional(mapping, "body", ""),
-                StatusCodes.parse(optional(mapping, "status", StatusCodes.SUCCESS.toString())),
+                mapping.entries().containsKey("status")
+                        ? StatusCodes.parse(String.join(",", texts(entry(mapping, "status"))))
+                        : StatusCodes.SUCCESS,
                 mapping.entries().containsKey("follow-redirects")
                         && ServicesFile.read(entry(mapping, "follow-redirects"), Values::bool),
                 tls(mapping));
@@ -216,10 +243,11 @@ final class CheckConfig {
         return entry == null ? defaultValue : ServicesFile.text(entry);
     }
 
-    private static List<String> texts(List<YamlNode> items) throws ConfigException {
-        List<String> texts = new ArrayList<>(items.size());
-        for (YamlNode item : items) {
-            texts.add(ServicesFile.scalar(item, "a list item"));
+    /** The items of a list, or the one value. */
+    private static List<String> texts(YamlNode.Entry entry) throws ConfigException {
+        List<String> texts = new ArrayList<>();
+        for (YamlNode item : entry.value() instanceof YamlNode.Sequence list ? list.items() : List.of(entry.value())) {
+            texts.add(ServicesFile.textOrEmpty(item, entry.key()));
         }
         return texts;
     }

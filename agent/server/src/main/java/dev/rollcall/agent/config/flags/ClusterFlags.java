@@ -145,8 +145,8 @@ final class ClusterFlags {
                         existing,
                         token,
                         discovery,
-                        Values.read(settings.get(Flag.FORCE_NEW_CLUSTER), false, Values::goBool)),
-                Values.read(settings.get(Flag.STRICT_RECONFIG_CHECK), true, Values::goBool),
+                        Values.read(settings.get(Flag.FORCE_NEW_CLUSTER), false, Values::bool)),
+                Values.read(settings.get(Flag.STRICT_RECONFIG_CHECK), true, Values::bool),
                 voters(),
                 new AgentConfig.Timing(heartbeatMs, electionMs));
     }

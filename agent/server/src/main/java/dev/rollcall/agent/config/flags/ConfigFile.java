@@ -40,8 +40,7 @@ final class ConfigFile {
     }
 
     /** Adds the file's values to {@code settings}. */
-    static void read(Path file, Settings settings) throws ConfigException {
-        String text = Values.file(file);
+    static void read(Path file, String text, Settings settings) throws ConfigException {
         try {
             YamlNode root = YamlNode.parse(text);
             if (root instanceof YamlNode.Mapping mapping) {
@@ -57,19 +56,21 @@ final class ConfigFile {
     private void read(YamlNode.Mapping mapping) throws ConfigException {
         for (YamlNode.Entry entry : mapping.entries().values()) {
             String section = SECTIONS.get(entry.key());
+            if (section == null
+                    && entry.isTemplate()
+                    && Settings.flag(entry.key()) == null
+                    && EtcdFlags.named(entry.key()) == null) {
+                continue;
+            }
             if (section != null && entry.value() instanceof YamlNode.Mapping keys) {
                 for (YamlNode.Entry key : keys.entries().values()) {
                     String flag = section + key.key();
                     put(KEYS.getOrDefault(flag, flag), key);
                 }
-            } else if (section == null || !isEmpty(entry.value())) {
+            } else if (section == null || !entry.isEmpty()) {
                 put(entry.key(), entry);
             }
         }
-    }
-
-    private static boolean isEmpty(YamlNode node) {
-        return node instanceof YamlNode.Scalar scalar && scalar.text().isBlank();
     }
 
     private void put(String flag, YamlNode.Entry entry) throws ConfigException {

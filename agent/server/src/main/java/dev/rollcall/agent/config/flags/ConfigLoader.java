@@ -10,7 +10,9 @@ import dev.rollcall.agent.config.LogFormat;
 import dev.rollcall.agent.config.LogLevel;
 import dev.rollcall.agent.config.UnixSocketUrl;
 import dev.rollcall.agent.net.HostAddress;
+import dev.rollcall.net.text.TextFile;
 import dev.rollcall.registry.model.ServiceDefinition;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,7 +55,12 @@ public final class ConfigLoader {
 
     /** Whether the environment sets any agent flag, so that a start without arguments runs an agent. */
     public static boolean hasAgentVariables(Map<String, String> environment) {
-        return Settings.setsAnyFlag(environment);
+        return Settings.setsAnyFlag(TextFile.variables(environment));
+    }
+
+    /** Warnings about misspelt variables, for a process that ends before an agent logs them. */
+    public static List<String> unknownVariables(Map<String, String> environment) {
+        return UnknownVariables.warnings(TextFile.variables(environment));
     }
 
     private AgentConfig load() throws ConfigException {
@@ -63,7 +70,7 @@ public final class ConfigLoader {
         // etcd's default is the same for all members, but --role auto finds a member again by its name.
         String name = Values.read(
                 settings.get(Flag.NAME), role == ConfiguredRole.AUTO ? hostName : "default", ConfigLoader::name);
-        Path dataDir = Path.of(Values.read(settings.get(Flag.DATA_DIR), name + ".rollcall", ConfigLoader::path));
+        Path dataDir = dataDir(name);
         Settings.Setting listenClient = settings.get(Flag.LISTEN_CLIENT_URLS);
         List<UnixSocketUrl> sockets = Values.read(listenClient, List.of(), Values::unixSockets);
         HttpUrl defaultUrl = new HttpUrl("localhost", 2379, settings.has(Flag.CERTS_DIR));
@@ -82,8 +89,8 @@ public final class ConfigLoader {
                 http,
                 metrics,
                 hostWhitelist,
-                Values.read(settings.get(Flag.GRPC_REFLECTION), false, Values::goBool),
-                Values.read(settings.get(Flag.UI_WRITES), false, Values::goBool));
+                Values.read(settings.get(Flag.GRPC_REFLECTION), false, Values::bool),
+                Values.read(settings.get(Flag.UI_WRITES), false, Values::bool));
         AgentConfig.Tls tls =
                 TlsFlags.read(settings, name, role, ClusterFlags.isFirstStart(dataDir), listeners, cluster, warnings);
         List<ServiceDefinition> services = ServiceFlags.read(settings, defaultAddress(advertise), warnings);
@@ -101,13 +108,31 @@ public final class ConfigLoader {
                 cluster,
                 limits(role, cluster.timing().electionMs()),
                 discovery(services),
-                AuthFlags.read(settings),
+                AuthFlags.read(settings, warnings),
                 new AgentConfig.Log(
                         Values.read(settings.get(Flag.LOG_OUTPUTS), List.of("stderr"), ConfigLoader::logOutputs),
                         logFormat(),
                         logLevel(),
                         warnings,
-                        ConfigReport.of(settings)));
+                        ConfigReport.of(settings)),
+                List.copyOf(settings.files()));
+    }
+
+    /** Releases 8a8d120 and 7571685 keep the carriage return of an env file in the name of the directory that they create. */
+    private Path dataDir(String name) throws ConfigException {
+        Path directory = Path.of(Values.read(settings.get(Flag.DATA_DIR), name + ".rollcall", ConfigLoader::path));
+        Settings.Setting given = settings.get(Flag.DATA_DIR);
+        Path withReturn = Path.of(given == null ? name + "\r.rollcall" : given.value() + "\r");
+        Settings.Setting source = given == null ? settings.get(Flag.NAME) : given;
+        boolean named =
+                source != null && environment.getOrDefault(source.origin(), "").endsWith("\r");
+        if (!Files.isDirectory(withReturn) || (!named && Files.exists(directory))) {
+            return directory;
+        }
+        warnings.add(
+                "the name of the data directory contains a carriage return: stop the agent and move its content to "
+                        + directory + ", then remove it");
+        return withReturn;
     }
 
     private AgentConfig.Snapshots snapshots() throws ConfigException {
@@ -127,7 +152,7 @@ public final class ConfigLoader {
                 onOff(Flag.CATALOG),
                 Values.read(settings.get(Flag.DATACENTER), "dc1", ConfigLoader::datacenter),
                 onOff(Flag.PROTECTION),
-                Values.read(settings.get(Flag.ENABLE_SCRIPT_CHECKS), false, Values::goBool),
+                Values.read(settings.get(Flag.ENABLE_SCRIPT_CHECKS), false, Values::bool),
                 DnsFlags.read(settings));
     }
 
@@ -141,8 +166,7 @@ public final class ConfigLoader {
 
     /** Reads a flag that is on by default. */
     private boolean onOff(Flag flag) throws ConfigException {
-        return Values.read(
-                settings.get(flag), true, text -> Values.word(text, "on", "off").equals("on"));
+        return Values.read(settings.get(flag), true, Values::bool);
     }
 
     private ConfiguredRole role(boolean hasJoin) throws ConfigException {
@@ -286,7 +310,7 @@ public final class ConfigLoader {
     private int maxRequestBytes(ConfiguredRole role) throws ConfigException {
         Settings.Setting given = settings.get(Flag.MAX_REQUEST_BYTES);
         int requested = number(Flag.MAX_REQUEST_BYTES, 1_572_864, 1, 1 << 30);
-        long heap = role == ConfiguredRole.VOTER ? HeapShares.ofThisProcess().requestBytes() : Long.MAX_VALUE;
+        long heap = role != ConfiguredRole.CLIENT ? HeapShares.ofThisProcess().requestBytes() : Long.MAX_VALUE;
         int largest = (int) Math.min(heap, AgentConfig.Limits.LARGEST_REQUEST_BYTES);
         if (given == null || requested <= largest) {
             return requested;

@@ -105,7 +105,7 @@ final class DeprecatedFlags {
             case FORCE_NEW_CLUSTER, STRICT_RECONFIG_CHECK -> true;
             case SNAPSHOT_CATCHUP_ENTRIES, WATCH_PROGRESS_NOTIFY_INTERVAL -> isExperimental(setting);
             case PEER_AUTO_TLS, PEER_CLIENT_CERT_AUTH, PEER_SKIP_CLIENT_SAN_VERIFICATION ->
-                setting.value().matches("0|[fF]|false|False|FALSE");
+                Values.isFalse(setting.value());
             default -> setting.value().equals(DEFAULTS.get(flag));
         };
     }

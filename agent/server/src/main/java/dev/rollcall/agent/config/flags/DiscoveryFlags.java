@@ -31,9 +31,9 @@ final class DiscoveryFlags {
             throw token.wrong("is not valid: use a word without '/'");
         }
         boolean skipVerification =
-                Values.read(settings.get(Flag.DISCOVERY_INSECURE_SKIP_TLS_VERIFY), false, Values::goBool);
+                Values.read(settings.get(Flag.DISCOVERY_INSECURE_SKIP_TLS_VERIFY), false, Values::bool);
         boolean encrypted = skipVerification
-                || !Values.read(settings.get(Flag.DISCOVERY_INSECURE_TRANSPORT), true, Values::goBool)
+                || !Values.read(settings.get(Flag.DISCOVERY_INSECURE_TRANSPORT), true, Values::bool)
                 || Stream.of(Flag.DISCOVERY_CACERT, Flag.DISCOVERY_CERT).anyMatch(settings::has);
         List<String> urls = new ArrayList<>();
         for (String url : Values.list(endpoints.value())) {
@@ -78,7 +78,8 @@ final class DiscoveryFlags {
         }
         int colon = user.indexOf(':');
         return password.isEmpty() && colon > 0
-                ? new AgentConfig.Credentials(user.substring(0, colon), user.substring(colon + 1))
-                : new AgentConfig.Credentials(user, password);
+                ? new AgentConfig.Credentials(
+                        user.substring(0, colon), () -> user.substring(colon + 1), "--discovery-user")
+                : new AgentConfig.Credentials(user, () -> password, "--discovery-password");
     }
 }

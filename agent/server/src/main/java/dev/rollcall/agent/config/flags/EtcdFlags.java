@@ -16,7 +16,7 @@ final class EtcdFlags {
     private static final String DISCOVERY = "is not supported: use --initial-cluster or --discovery-endpoints";
     private static final String LOG_DIR = "the log is in --data-dir";
     private static final String OLD_API = "etcd's v2 API is not served; use the v3 API";
-    private static final String ROTATION = "log files are not rotated; use logrotate with copytruncate";
+    private static final String ROTATION = "log files are not rotated; use logrotate";
     private static final String PROXY = "the agent is no v2 proxy; use --join to start a forwarding agent";
 
     /**

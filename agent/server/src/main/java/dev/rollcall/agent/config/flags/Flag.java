@@ -572,7 +572,8 @@ public enum Flag {
             "URL",
             "TCP on the port",
             "Health check: http://.., https://.., tcp://host:port, tls://host:port, grpc://host:port/service,"
-                    + " grpcs://.., 'exec:PROGRAM ARGS', or ttl:30s if the service reports its status.",
+                    + " grpcs://.., 'exec:PROGRAM ARGS', or ttl:30s if the service reports its status. Exit code 1 of"
+                    + " a program is only a warning; 2 or more fails.",
             Trait.APP,
             Trait.REPEATED),
     CHECK_INTERVAL(Section.SERVICE, "check-interval", "TIME", "2s", "Time between checks.", Trait.APP),
@@ -595,7 +596,8 @@ public enum Flag {
             "check-fall",
             "N",
             "3",
-            "Consecutive failed checks before a passing instance becomes critical.",
+            "Consecutive failed checks before a passing instance becomes critical. Without this flag, one refused connection is"
+                    + " enough.",
             Trait.APP),
     CHECK_CA_FILE(
             Section.SERVICE,
@@ -610,7 +612,8 @@ public enum Flag {
             "true|false",
             "true",
             "Verify the server certificate of checks with TLS.",
-            Trait.APP),
+            Trait.APP,
+            Trait.SWITCH),
     CHECK_HEADER(
             Section.SERVICE,
             "check-header",
@@ -691,7 +694,7 @@ public enum Flag {
             "agent-password-file",
             "FILE",
             "",
-            "File whose first line is the password of --agent-user.",
+            "File whose first line is the password of --agent-user. Reloaded when it changes.",
             Trait.OURS),
     READ_USER(
             Section.AUTH,
@@ -706,7 +709,7 @@ public enum Flag {
             "read-password-file",
             "FILE",
             "",
-            "File whose first line is the password of --read-user.",
+            "File whose first line is the password of --read-user. Reloaded when it changes.",
             Trait.OURS),
 
     LOG_OUTPUTS(
@@ -754,7 +757,7 @@ public enum Flag {
         APP,
         /** Can be repeated. */
         REPEATED,
-        /** A boolean: means true without a value; a value needs {@code =}, as in Go. */
+        /** A boolean: means true without a value. */
         SWITCH
     }
 
@@ -857,6 +860,12 @@ public enum Flag {
     /** Whether the flag can be repeated; its variable separates the values with commas. */
     public boolean repeated() {
         return repeated;
+    }
+
+    /** Whether the value is a comma-separated list, to which a repetition of the flag adds. */
+    boolean list() {
+        // These two determine the IDs of the cluster and its members, which have to be the same as with etcd's rules.
+        return placeholder.endsWith(",..") && this != INITIAL_CLUSTER && this != INITIAL_ADVERTISE_PEER_URLS;
     }
 
     /** Whether the flag means {@code true} without a value. */

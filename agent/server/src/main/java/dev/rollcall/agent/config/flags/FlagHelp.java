@@ -36,6 +36,15 @@ public final class FlagHelp {
                 overrides `ETCD_<NAME>`; the latter is only read for flags that etcd has. Durations need a unit: `500ms`, `10s`,
                 `1h30m`. Empty variables are ignored. An empty flag, such as `--log-level=`, means the default if etcd accepts it.
 
+                | Input | Result |
+                |---|---|
+                | a boolean flag without a value | true |
+                | `true`, `yes`, `on`, `1`, `t`, `y` and their opposites, in any case | booleans |
+                | a repeated flag that takes a list (`,..`) | all values count; a later address replaces an earlier one that it overlaps |
+                | any other repeated flag, and `--initial-cluster` and `--initial-advertise-peer-urls` | the last value counts, with a warning |
+                | an unknown `ROLLCALL_*` variable, unless Kubernetes injects it | a warning with the nearest name |
+                | a carriage return at the end of a value, as in an env file from Windows | it is removed |
+
                 Other flags of etcd are [ignored with a warning, or refused with a reason](compatibility.md#flags). A TLS
                 flag that would have no effect is an error, so that an agent never starts less secure than configured.
 
@@ -72,6 +81,24 @@ public final class FlagHelp {
                 In `ROLLCALL_APP_CHECK`, a comma in the path or query of an HTTP URL belongs to the URL, unless a space or a valid
                 check follows it: `http://127.0.0.1:8080/health?include=db,cache` is one check.
 
+                A command in `exec:` is split into words with the quotes and backslashes of a shell, but runs without one. Pipes and
+                variables need `exec:sh -c 'COMMAND'`.
+
+                ## Files
+
+                Text files can be UTF-8 or UTF-16, with a byte order mark and with any line ends. YAML files can use aliases and `<<`, or
+                be JSON. A repeated key, a second document and an incomplete PEM block are errors.
+
+                | What changes while the agent runs | When it takes effect |
+                |---|---|
+                | certificates, keys, CA files, revocation lists, password files, keys of `--auth-token` | after a second; while a file is missing or invalid, its last content stays in use |
+                | `/etc/hosts`, `/etc/resolv.conf`, DNS records | for new connections, after 5 s at most |
+                | services file, configuration file | at the next start; the agent logs a warning |
+                | host name, the system's CA certificates, limits of memory and open files | at the next start |
+
+                To change a password without an outage, write it to the password files first, and then change the user. While the store
+                refuses the new password, a running agent logs in with the previous one.
+
                 ## Configuration file
 
                 `--config-file` reads a file in the format of etcd's `etcd.conf.yml`: the flag names above are the keys, and TLS flags
@@ -81,9 +108,9 @@ public final class FlagHelp {
 
                 ## Log files
 
-                Log files are appended to and stay open: rotate them with logrotate and its option `copytruncate`.
+                Log files are appended to, and opened again after they were renamed or deleted: rotate them with logrotate.
                 `--enable-log-rotation` is ignored. A blocked output delays neither the agent nor the other outputs; its lines are
-                dropped and counted.
+                dropped and counted. Control characters in a line are written as escapes such as `\\u001b`.
 
                 ## Services file
 
@@ -103,7 +130,8 @@ public final class FlagHelp {
                         fall: 3
                 ```
 
-                `name` and `port` are required. `id`, `address` and `weight` are also supported. Unknown keys are errors.
+                `name` and `port` are required. `id`, `address` and `weight` are also supported. A key without a value means the default.
+                Unknown keys are errors, except those at the top that begin with `x-` or define an anchor.
                 A check with an `https://` URL can have `ca-file: FILE` or `tls-verify: false`, like the flags above.
                 """);
         return page.toString();

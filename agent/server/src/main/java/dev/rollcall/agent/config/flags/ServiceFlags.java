@@ -10,9 +10,11 @@ import dev.rollcall.registry.model.StatusCodes;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the services to register, from the service flags or from the services file. */
@@ -29,8 +31,10 @@ final class ServiceFlags {
 
     private final Settings settings;
     private final @Nullable String defaultAddress;
+    private final List<String> warnings;
 
-    private ServiceFlags(Settings settings, @Nullable String defaultAddress) {
+    private ServiceFlags(Settings settings, @Nullable String defaultAddress, List<String> warnings) {
+        this.warnings = warnings;
         this.settings = settings;
         this.defaultAddress = defaultAddress;
     }
@@ -43,10 +47,10 @@ final class ServiceFlags {
      */
     static List<ServiceDefinition> read(Settings settings, @Nullable String defaultAddress, List<String> warnings)
             throws ConfigException {
-        return new ServiceFlags(settings, defaultAddress).services(warnings);
+        return new ServiceFlags(settings, defaultAddress, warnings).services();
     }
 
-    private List<ServiceDefinition> services(List<String> warnings) throws ConfigException {
+    private List<ServiceDefinition> services() throws ConfigException {
         Settings.Setting service = settings.get(Flag.SERVICE);
         Settings.Setting file = settings.get(Flag.SERVICES_FILE);
         if (service == null) {
@@ -54,7 +58,13 @@ final class ServiceFlags {
             return file == null
                     ? List.of()
                     : distinct(Values.read(
-                            file, List.of(), name -> ServicesFile.read(Path.of(name), defaultAddress, warnings)));
+                            file,
+                            List.of(),
+                            name -> ServicesFile.read(
+                                    Path.of(name),
+                                    Values.fileOfStart(file, settings.files()),
+                                    defaultAddress,
+                                    warnings)));
         }
         if (file != null) {
             throw new ConfigException(
@@ -102,12 +112,16 @@ final class ServiceFlags {
         }
         Settings.Setting meta = settings.get(Flag.SERVICE_META);
         if (meta != null) {
+            Set<String> keys = new HashSet<>();
             for (String text : meta.values()) {
                 Map.Entry<String, String> pair;
                 try {
                     pair = Values.pair(text);
                 } catch (ConfigException e) {
                     throw meta.wrong(e.line());
+                }
+                if (!keys.add(pair.getKey())) {
+                    warnings.add(meta.origin() + ": the key " + pair.getKey() + RepeatedFlags.ONLY_LAST);
                 }
                 service.meta(pair.getKey(), pair.getValue());
             }
@@ -128,7 +142,7 @@ final class ServiceFlags {
         List<CheckAction> actions = new ArrayList<>();
         for (String text : given.values()) {
             try {
-                actions.add(CheckConfig.parse(text));
+                actions.add(CheckConfig.parse(text, warning -> warnings.add(given.origin() + ": " + warning)));
             } catch (InvalidServiceException | ConfigException e) {
                 throw given.wrong(String.valueOf(e.getMessage()));
             }
@@ -138,10 +152,13 @@ final class ServiceFlags {
             for (CheckAction action : withHttpOptions(withTls(actions))) {
                 CheckDefinition.Builder check = CheckDefinition.of(action);
                 CheckDefinition defaults = check.build();
+                // With the default, one refused connection is enough.
+                if (settings.has(Flag.CHECK_FALL)) {
+                    check.fall(count(Flag.CHECK_FALL, defaults.fall()));
+                }
                 checks.add(check.interval(duration(Flag.CHECK_INTERVAL, defaults.interval()))
                         .timeout(duration(Flag.CHECK_TIMEOUT, defaults.timeout()))
                         .rise(count(Flag.CHECK_RISE, defaults.rise()))
-                        .fall(count(Flag.CHECK_FALL, defaults.fall()))
                         .build());
             }
         } catch (InvalidServiceException e) {
@@ -185,7 +202,7 @@ final class ServiceFlags {
     }
 
     private static Map<String, List<String>> headers(Settings.Setting given) throws ConfigException {
-        Map<String, List<String>> headers = new LinkedHashMap<>();
+        Map<String, List<String>> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         for (String header : given.values()) {
             int colon = header.indexOf(':');
             if (colon < 1) {

@@ -6,7 +6,9 @@ import dev.rollcall.registry.model.ServiceDefinition;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -27,14 +29,13 @@ final class ServicesFile {
     }
 
     /**
-     * Reads a file.
+     * Parses the text of a file.
      *
      * @param defaultAddress address of services that do not set one; null if it is not known yet
      * @param warnings receives the warnings to log at startup
      */
-    static List<ServiceDefinition> read(Path file, @Nullable String defaultAddress, List<String> warnings)
+    static List<ServiceDefinition> read(Path file, String text, @Nullable String defaultAddress, List<String> warnings)
             throws ConfigException {
-        String text = Values.file(file);
         try {
             return new ServicesFile(defaultAddress, warning -> warnings.add(file + ": " + warning))
                     .services(YamlNode.parse(text));
@@ -49,18 +50,20 @@ final class ServicesFile {
             return services;
         }
         for (YamlNode.Entry entry : mapping(root, "the file").entries().values()) {
-            if (!entry.key().equals("services")) {
+            boolean known = entry.key().equals("services");
+            if (!known && !entry.isTemplate()) {
                 throw unknown(entry, List.of("services"));
             }
-            for (YamlNode item : sequence(entry.value(), "services")) {
-                services.add(service(mapping(item, "a service")));
+            if (known && !entry.isEmpty()) {
+                for (YamlNode item : sequence(entry.value(), "services")) {
+                    services.add(service(known(mapping(item, "a service"), SERVICE_KEYS)));
+                }
             }
         }
         return services;
     }
 
     private ServiceDefinition service(YamlNode.Mapping mapping) throws ConfigException {
-        requireKnown(mapping, SERVICE_KEYS);
         YamlNode.Entry name = required(mapping, "name");
         YamlNode.Entry port = required(mapping, "port");
         try {
@@ -94,7 +97,7 @@ final class ServicesFile {
             case "meta" -> {
                 for (YamlNode.Entry meta :
                         mapping(entry.value(), "meta").entries().values()) {
-                    service.meta(meta.key(), scalar(meta.value(), meta.key()));
+                    service.meta(meta.key(), textOrEmpty(meta.value(), meta.key()));
                 }
             }
             case "checks" -> {
@@ -105,7 +108,7 @@ final class ServicesFile {
                             + " its TCP port, remove the key 'checks'");
                 }
                 for (YamlNode check : checks) {
-                    service.check(CheckConfig.parse(mapping(check, "a check")));
+                    service.check(CheckConfig.parse(mapping(check, "a check"), warnings));
                 }
             }
             default -> throw unknown(entry, SERVICE_KEYS);
@@ -140,6 +143,13 @@ final class ServicesFile {
         throw new ConfigException(node.place() + ": " + what + " needs a value");
     }
 
+    static String textOrEmpty(YamlNode node, String what) throws ConfigException {
+        if (node instanceof YamlNode.Scalar scalar) {
+            return scalar.text();
+        }
+        throw new ConfigException(node.place() + ": " + what + " needs a plain value");
+    }
+
     private static List<YamlNode> sequence(YamlNode node, String what) throws ConfigException {
         if (node instanceof YamlNode.Sequence sequence) {
             return sequence.items();
@@ -154,13 +164,21 @@ final class ServicesFile {
         throw new ConfigException(node.place() + ": " + what + " must be a mapping of keys to values");
     }
 
-    /** Runs before the check for missing keys, because a misspelt key causes both errors and this one is the cause. */
-    static void requireKnown(YamlNode.Mapping mapping, List<String> known) throws ConfigException {
+    /**
+     * Refuses unknown keys, and returns the entries that have a value: a key without one means the default. Runs before the check
+     * for missing keys, because a misspelt key causes both errors and this one is the cause.
+     */
+    static YamlNode.Mapping known(YamlNode.Mapping mapping, List<String> known) throws ConfigException {
+        Map<String, YamlNode.Entry> set = new LinkedHashMap<>();
         for (YamlNode.Entry entry : mapping.entries().values()) {
             if (!known.contains(entry.key())) {
                 throw unknown(entry, known);
             }
+            if (!entry.isEmpty()) {
+                set.put(entry.key(), entry);
+            }
         }
+        return new YamlNode.Mapping(set, mapping.place());
     }
 
     private static ConfigException unknown(YamlNode.Entry entry, List<String> known) {

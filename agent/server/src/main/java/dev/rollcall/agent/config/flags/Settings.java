@@ -1,11 +1,15 @@
 package dev.rollcall.agent.config.flags;
 
 import dev.rollcall.agent.config.ConfigException;
+import dev.rollcall.agent.config.WatchedFile;
+import dev.rollcall.net.text.TextFile;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -69,6 +73,7 @@ final class Settings {
 
     private final Map<Flag, Setting> given = new EnumMap<>(Flag.class);
     private final List<String> warnings = new ArrayList<>();
+    private final List<WatchedFile<?>> files = new ArrayList<>();
     /** Flags of etcd without an effect, by their origin. */
     private final Map<String, EtcdFlags.UnsupportedFlag> ignoredFlags = new LinkedHashMap<>();
 
@@ -83,7 +88,8 @@ final class Settings {
     static Settings read(List<String> args, Map<String, String> environment) throws ConfigException {
         Settings settings = new Settings();
         Set<String> etcdFlagsOnLine = settings.readArguments(args);
-        settings.readEnvironment(environment, etcdFlagsOnLine);
+        Map<String, String> variables = TextFile.variables(environment);
+        settings.readEnvironment(variables, etcdFlagsOnLine);
         // After reading the environment, since an empty flag takes precedence over its variable.
         settings.given
                 .entrySet()
@@ -92,13 +98,14 @@ final class Settings {
         Setting file = settings.get(Flag.CONFIG_FILE);
         Settings effective = file == null ? settings : ofFile(file, settings);
         DeprecatedFlags.replaceValues(effective.given, effective.warnings);
+        effective.warnings.addAll(UnknownVariables.warnings(variables));
         return effective;
     }
 
     /** Reads the configuration file, which replaces all other sources, as in etcd. */
     private static Settings ofFile(Setting file, Settings others) throws ConfigException {
         Settings settings = new Settings();
-        ConfigFile.read(Path.of(file.value()), settings);
+        ConfigFile.read(Path.of(file.value()), Values.fileOfStart(file, settings.files), settings);
         List<String> ignored = new ArrayList<>(others.ignoredFlags.keySet());
         others.given.forEach((flag, setting) -> {
             if (flag != Flag.CONFIG_FILE) {
@@ -135,9 +142,14 @@ final class Settings {
         return given;
     }
 
+    /** The files to read again while the agent runs. Parsers add to this list. */
+    List<WatchedFile<?>> files() {
+        return files;
+    }
+
     /** Warnings to log at startup. */
     List<String> warnings() {
-        List<String> all = new ArrayList<>(warnings);
+        List<String> all = new ArrayList<>(new LinkedHashSet<>(warnings));
         List<String> unnoticed = new ArrayList<>();
         ignoredFlags.forEach((origin, flag) -> {
             if (flag.instead() == null) {
@@ -168,7 +180,7 @@ final class Settings {
         }
         if (flag != null && !values.isEmpty()) {
             List<String> joined = flag.repeated() ? values : List.of(String.join(",", values));
-            given.put(flag, new Setting(List.copyOf(joined), origin, true));
+            put(flag, new Setting(List.copyOf(joined), origin, true));
         } else if (unsupported != null) {
             ignoreOrRefuse(unsupported, origin, String.join(",", values));
         }
@@ -185,7 +197,8 @@ final class Settings {
         Set<String> etcdFlagsOnLine = new TreeSet<>();
         int at = 0;
         while (at < args.size()) {
-            String arg = args.get(at);
+            // A carriage return alone follows the backslash of a line that the shell has not continued.
+            String arg = args.get(at).isBlank() ? args.get(at) : TextFile.withoutReturn(args.get(at));
             at++;
             if (!arg.startsWith("-") || arg.equals("-") || arg.equals("--")) {
                 throw new ConfigException("unexpected argument '" + arg + "': an agent takes only flags, see --help");
@@ -199,18 +212,19 @@ final class Settings {
             if (flag == null && unsupported == null) {
                 throw new ConfigException("unknown flag --" + name + ": " + hint(name, "--"));
             }
-            if (value == null && (flag == null ? unsupported != null && unsupported.bool() : flag.bool())) {
+            boolean bool = flag == null ? unsupported != null && unsupported.bool() : flag.bool();
+            if (value == null && bool && (at == args.size() || args.get(at).startsWith("-"))) {
                 value = "true";
             }
             if (value == null) {
                 if (at == args.size() || isFlag(args.get(at))) {
                     throw new ConfigException("--" + name + " needs a value");
                 }
-                value = args.get(at);
+                value = TextFile.withoutReturn(args.get(at));
                 at++;
             }
             if (flag != null) {
-                put(flag, "--" + name, value);
+                put(flag, new Setting(List.of(value), "--" + name, true));
             } else if (unsupported != null) {
                 etcdFlagsOnLine.add(name);
                 ignoreOrRefuse(unsupported, "--" + name, value);
@@ -219,19 +233,8 @@ final class Settings {
         return etcdFlagsOnLine;
     }
 
-    private void put(Flag flag, String origin, String value) {
-        Setting before = given.get(flag);
-        List<String> values = new ArrayList<>();
-        if (flag.repeated() && before != null) {
-            values.addAll(before.values());
-            if (flag == Flag.CHECK && values.size() == 1) {
-                warnings.add(
-                        origin + " is repeated, and all of its checks have to pass: to run only the last one, remove"
-                                + " the others");
-            }
-        }
-        values.add(value);
-        given.put(flag, new Setting(List.copyOf(values), origin, true));
+    private void put(Flag flag, Setting setting) {
+        given.merge(flag, setting, (first, next) -> RepeatedFlags.combine(flag, first, next, warnings));
     }
 
     private void ignoreOrRefuse(EtcdFlags.UnsupportedFlag unsupported, String origin, String value)
@@ -239,7 +242,7 @@ final class Settings {
         String read = value;
         if (unsupported.bool()) {
             try {
-                read = value.isBlank() ? "" : Boolean.toString(Values.goBool(value));
+                read = value.isBlank() ? "" : Boolean.toString(Values.bool(value));
             } catch (ConfigException e) {
                 throw new ConfigException(origin + ": " + e.line());
             }
@@ -254,9 +257,13 @@ final class Settings {
             @Nullable String variable = given.containsKey(flag) ? null : variable(flag, environment);
             if (variable != null) {
                 String value = String.valueOf(environment.get(variable));
+                if (value.matches("\".*\"|'.*'")) {
+                    warnings.add(
+                            variable + ": the quotes are part of the value, as in env files of Docker: remove them");
+                }
                 List<String> values = flag == Flag.CHECK
                         ? CheckConfig.split(variable, value, warnings)
-                        : flag.repeated() ? Values.list(value) : List.of(value);
+                        : flag.repeated() ? Values.list(value) : List.of(flag.ofService() ? value.strip() : value);
                 if (!values.isEmpty()) {
                     given.put(flag, new Setting(values, variable, false));
                 }
@@ -295,34 +302,26 @@ final class Settings {
     private static @Nullable String variable(String tail, boolean etcd, Map<String, String> environment) {
         for (String prefix : etcd ? List.of("ROLLCALL_", "ETCD_") : List.of("ROLLCALL_")) {
             String value = environment.get(prefix + tail);
-            // Kubernetes injects PORT variables of this form for a Service named rollcall or rollcall-*.
-            boolean injected = value != null && tail.endsWith("_PORT") && value.startsWith("tcp://");
-            if (value != null && !value.isBlank() && !injected) {
+            if (value != null && !value.isBlank() && !UnknownVariables.isInjected(prefix + tail, value)) {
                 return prefix + tail;
             }
         }
         return null;
     }
 
-    private static String environmentName(String flag) {
+    static String environmentName(String flag) {
         return flag.toUpperCase(Locale.ROOT).replace('-', '_');
     }
 
     private static boolean isFlag(String arg) {
-        return arg.startsWith("--") && Flag.named(arg.substring(2).split("=", 2)[0]) != null;
+        String name = arg.startsWith("--") ? arg.substring(2).split("=", 2)[0] : "";
+        return flag(name) != null || EtcdFlags.named(name) != null;
     }
 
     /** A suggestion for an unknown flag name. */
     static String hint(String name, String dashes) {
-        String nearest = "";
-        int best = 3;
-        for (Flag flag : Flag.values()) {
-            int distance = Values.editDistance(name, flag.flag());
-            if (distance < best) {
-                best = distance;
-                nearest = flag.flag();
-            }
-        }
-        return nearest.isEmpty() ? "see --help" : "did you mean " + dashes + nearest + "?";
+        String nearest = Values.nearest(
+                name, Arrays.stream(Flag.values()).map(Flag::flag).toList());
+        return nearest == null ? "see --help" : "did you mean " + dashes + nearest + "?";
     }
 }

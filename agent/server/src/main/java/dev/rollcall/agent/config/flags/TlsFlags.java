@@ -278,7 +278,7 @@ final class TlsFlags {
     }
 
     private boolean isOn(Flag flag) throws ConfigException {
-        return Values.read(settings.get(flag), false, Values::goBool);
+        return Values.read(settings.get(flag), false, Values::bool);
     }
 
     private @Nullable String file(Flag flag) {

@@ -4,19 +4,23 @@ import dev.rollcall.agent.config.ConfigException;
 import dev.rollcall.agent.config.GoDuration;
 import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.config.UnixSocketUrl;
+import dev.rollcall.agent.config.WatchedFile;
+import dev.rollcall.net.text.TextFile;
 import dev.rollcall.registry.check.CaCertificates;
 import java.io.IOException;
-import java.nio.charset.CharacterCodingException;
+import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Parses the values of flags and files. Error messages name the expected format. */
@@ -26,22 +30,29 @@ final class Values {
     /** Size of {@code sun_path} on Linux without the terminating zero. */
     private static final int MAX_SOCKET_PATH_BYTES = 107;
 
-    /** Limit of configuration files, to protect the heap. */
-    private static final long MAX_FILE_BYTES = 1 << 20;
+    private static final int MAX_CA_FILE_MIB = 16;
 
-    private static final Set<String> GO_BOOLEANS =
-            Set.of("1", "t", "T", "TRUE", "true", "True", "0", "f", "F", "FALSE", "false", "False");
+    /** The spellings of Go's flag package and of YAML 1.1. */
+    private static final Set<String> TRUE = Set.of("true", "t", "1", "yes", "y", "on");
+
+    private static final Set<String> FALSE = Set.of("false", "f", "0", "no", "n", "off");
+
+    /** Templates such as Helm's write large numbers with an exponent. */
+    private static final Pattern SCIENTIFIC = Pattern.compile("\\d(\\.\\d{1,20})?[eE]\\+?\\d{1,2}");
 
     private Values() {}
 
     /** Parses an integer from {@code min} to {@code max}. */
     static long number(String text, long min, long max) throws ConfigException {
         try {
-            long value = Long.parseLong(text.strip());
+            String digits = text.strip();
+            long value = SCIENTIFIC.matcher(digits).matches()
+                    ? new BigDecimal(digits).longValueExact()
+                    : Long.parseLong(digits);
             if (value >= min && value <= max) {
                 return value;
             }
-        } catch (NumberFormatException e) {
+        } catch (NumberFormatException | ArithmeticException e) {
             // Reported below, like a number that is out of range.
         }
         throw new ConfigException("'" + text + "' is not a whole number from " + min + " to " + max);
@@ -135,67 +146,64 @@ final class Values {
         return url.tls() ? url.toString() : url.authority();
     }
 
-    /** Requires one of these words; case-sensitive. */
+    /** Requires one of these words, in any case. */
     static String word(String text, String... words) throws ConfigException {
         for (String word : words) {
-            if (word.equals(text)) {
+            if (word.equalsIgnoreCase(text.strip())) {
                 return word;
             }
         }
         throw new ConfigException("'" + text + "' is not one of " + String.join(", ", words));
     }
 
-    /** Parses {@code true} or {@code false}. */
+    /** Parses a boolean in any of its usual spellings. */
     static boolean bool(String text) throws ConfigException {
-        return word(text.strip(), "true", "false").equals("true");
-    }
-
-    /** Parses a boolean like Go's flag package, for compatibility with etcd command lines. */
-    static boolean goBool(String text) throws ConfigException {
-        if (!GO_BOOLEANS.contains(text)) {
+        if (!isFalse(text) && !TRUE.contains(text.strip().toLowerCase(Locale.ROOT))) {
             throw new ConfigException("'" + text + "' is neither true nor false");
         }
-        return "1tT".indexOf(text.charAt(0)) >= 0;
+        return !isFalse(text);
     }
 
-    /** Reads a YAML file. */
-    static String file(Path file) throws ConfigException {
-        try {
-            if (Files.size(file) > MAX_FILE_BYTES) {
-                throw new ConfigException(file + " is larger than 1 MiB");
+    static boolean isFalse(String text) {
+        return FALSE.contains(text.strip().toLowerCase(Locale.ROOT));
+    }
+
+    /** Reads a text file that takes effect only at the start, and adds it to the files whose changes are logged. */
+    static String fileOfStart(Settings.Setting name, List<WatchedFile<?>> files) throws ConfigException {
+        WatchedFile<String> file = new WatchedFile<>(name.origin(), Path.of(name.value()), new WatchedFile.Parser<>() {
+            private boolean started;
+
+            @Override
+            public String parse(Path path, byte[] content) throws IOException {
+                if (started) {
+                    throw new IOException(path + " has changed: restart the agent to apply it");
+                }
+                started = true;
+                return TextFile.decode(path, content);
             }
-            return Files.readString(file);
-        } catch (NoSuchFileException e) {
-            throw new ConfigException(file + " does not exist");
-        } catch (CharacterCodingException e) {
-            throw new ConfigException(file + " is not UTF-8 text");
+        });
+        try {
+            file.load();
         } catch (IOException e) {
-            throw new ConfigException(file + " cannot be read: " + e.getMessage());
+            throw new ConfigException(String.valueOf(e.getMessage()));
         }
+        files.add(file);
+        return file.value();
     }
 
     /** Requires the name of a PEM file that contains at least one certificate. */
     static String caFile(String name) throws ConfigException {
+        byte[] content;
         try {
-            CaCertificates.require(Files.readAllBytes(Path.of(name)));
-            return name;
-        } catch (NoSuchFileException e) {
-            throw new ConfigException(name + " does not exist");
+            content = TextFile.bytes(Path.of(name), MAX_CA_FILE_MIB);
         } catch (IOException e) {
-            throw new ConfigException(name + " cannot be read: " + e.getMessage());
-        } catch (CertificateException e) {
-            throw new ConfigException(name + " is not a file of CA certificates: " + e.getMessage());
+            throw new ConfigException(String.valueOf(e.getMessage()));
         }
-    }
-
-    /** Reads the first line of a file, for example a password. */
-    static String firstLine(String name) throws ConfigException {
         try {
-            return Files.readString(Path.of(name)).lines().findFirst().orElse("");
-        } catch (NoSuchFileException e) {
-            throw new ConfigException(name + " does not exist");
-        } catch (IOException e) {
-            throw new ConfigException(name + " cannot be read: " + e.getMessage());
+            CaCertificates.require(TextFile.pem(content));
+            return name;
+        } catch (IOException | CertificateException e) {
+            throw new ConfigException(name + " is not a file of CA certificates: " + e.getMessage());
         }
     }
 
@@ -225,8 +233,16 @@ final class Values {
         }
     }
 
+    /** The name that differs least from a misspelt one; null if none is similar. */
+    static @Nullable String nearest(String misspelt, Collection<String> names) {
+        return names.stream()
+                .filter(name -> editDistance(misspelt, name) < 3)
+                .min(Comparator.comparingInt(name -> editDistance(misspelt, name)))
+                .orElse(null);
+    }
+
     /** Edit distance of two words (Levenshtein). */
-    static int editDistance(String from, String to) {
+    private static int editDistance(String from, String to) {
         int[] row = new int[to.length() + 1];
         for (int j = 0; j <= to.length(); j++) {
             row[j] = j;

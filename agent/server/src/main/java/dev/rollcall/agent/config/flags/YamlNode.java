@@ -1,19 +1,26 @@
 package dev.rollcall.agent.config.flags;
 
-import com.fasterxml.jackson.core.JsonLocation;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
-import com.fasterxml.jackson.dataformat.yaml.YAMLParser;
 import dev.rollcall.agent.config.ConfigException;
-import java.io.IOException;
+import java.io.StringReader;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.yaml.snakeyaml.LoaderOptions;
+import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.error.Mark;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
+import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
+import org.yaml.snakeyaml.nodes.NodeTuple;
+import org.yaml.snakeyaml.nodes.ScalarNode;
+import org.yaml.snakeyaml.nodes.SequenceNode;
+import org.yaml.snakeyaml.nodes.Tag;
+import org.yaml.snakeyaml.reader.ReaderException;
 
 /** A YAML value with its position, so that error messages can name line and column. */
 sealed interface YamlNode {
@@ -29,91 +36,139 @@ sealed interface YamlNode {
     /** A mapping, in the order written. */
     record Mapping(Map<String, Entry> entries, String place) implements YamlNode {}
 
-    /** One entry of a mapping, with the position of its key. */
-    record Entry(String key, String place, YamlNode value) {}
-
-    /** Bounds the recursion. */
-    int MAX_DEPTH = 16;
+    /**
+     * One entry of a mapping, with the position of its key.
+     *
+     * @param isTemplate whether the entry may exist only for aliases: its value has an anchor, or its key begins with {@code x-}
+     */
+    record Entry(String key, String place, YamlNode value, boolean isTemplate) {
+        /** Whether the key has no value. */
+        boolean isEmpty() {
+            return value instanceof Scalar scalar && scalar.text().isBlank();
+        }
+    }
 
     /**
-     * Parses one document.
+     * Parses one document of YAML or JSON, and resolves its aliases. Empty documents are ignored.
      *
      * @return its root; null if the document is empty
-     * @throws ConfigException if the text is not valid YAML; the message begins with the position
+     * @throws ConfigException if the text is not valid; the message begins with the position
      */
     static @Nullable YamlNode parse(String text) throws ConfigException {
-        try (YAMLParser parser = new YAMLFactory().createParser(text)) {
-            if (parser.nextToken() == null) {
-                return null;
+        try {
+            return new Reader().document(text);
+        } catch (ConfigException e) {
+            if (!text.stripLeading().startsWith("{")) {
+                throw e;
             }
-            YamlNode root = read(parser, 0);
-            if (parser.nextToken() != null) {
-                throw new ConfigException(place(parser.currentTokenLocation()) + ": more than one YAML document");
+            return new Reader().document(Reader.fromJson(text));
+        }
+    }
+
+    /** Converts the nodes of SnakeYAML. */
+    final class Reader {
+        /** Bounds the recursion, also of an alias that refers to itself. */
+        private static final int MAX_DEPTH = 16;
+        /** Bounds the memory, which nested aliases would multiply. */
+        private static final int MAX_VALUES = 200_000;
+
+        private static final Pattern ESCAPE_OR_TAB = Pattern.compile("\\\\.|\t");
+
+        private int values;
+
+        private Reader() {}
+
+        /** Replaces what JSON allows and YAML 1.1 does not: tabs between values, and escaped slashes. */
+        private static String fromJson(String json) {
+            return ESCAPE_OR_TAB.matcher(json).replaceAll(found -> switch (found.group()) {
+                case "\t" -> " ";
+                case "\\/" -> "/";
+                default -> Matcher.quoteReplacement(found.group());
+            });
+        }
+
+        private @Nullable YamlNode document(String text) throws ConfigException {
+            LoaderOptions options = new LoaderOptions();
+            options.setMaxAliasesForCollections(MAX_VALUES);
+            YamlNode root = null;
+            try {
+                for (Node document : new Yaml(options).composeAll(new StringReader(text))) {
+                    if (document.getTag().equals(Tag.NULL)) {
+                        continue;
+                    }
+                    if (root != null) {
+                        throw wrong(document, "more than one YAML document");
+                    }
+                    root = read(document, 0);
+                }
+            } catch (MarkedYAMLException e) {
+                String context =
+                        e.getContextMark() == null ? "" : ", in the value that starts at " + place(e.getContextMark());
+                throw new ConfigException(place(e.getProblemMark()) + ": not YAML: " + e.getProblem() + context);
+            } catch (ReaderException e) {
+                long line = text.substring(0, text.indexOf(e.getCodePoint()) + 1)
+                        .lines()
+                        .count();
+                throw new ConfigException(
+                        "line %d: not YAML: the character U+%04X is not allowed".formatted(line, e.getCodePoint()));
+            } catch (YAMLException e) {
+                throw new ConfigException("not YAML: " + e.getMessage());
             }
             return root;
-        } catch (JsonProcessingException e) {
-            throw new ConfigException(problem(e));
-        } catch (IOException e) {
-            throw new ConfigException("not YAML: " + e.getMessage());
         }
-    }
 
-    /**
-     * Describes a syntax error. The exception's own location may be the start of the enclosing value, so the problem mark is
-     * preferred.
-     */
-    private static String problem(JsonProcessingException e) {
-        if (e.getCause() instanceof MarkedYAMLException marked && marked.getProblemMark() != null) {
-            String context = marked.getContextMark() == null
-                    ? ""
-                    : ", in the value that starts at " + place(marked.getContextMark());
-            return place(marked.getProblemMark()) + ": not YAML: " + marked.getProblem() + context;
-        }
-        String message =
-                String.valueOf(e.getOriginalMessage()).lines().findFirst().orElse("");
-        return place(e.getLocation()) + ": not YAML: " + message;
-    }
-
-    private static YamlNode read(YAMLParser parser, int depth) throws IOException, ConfigException {
-        String place = place(parser.currentTokenLocation());
-        if (depth > MAX_DEPTH) {
-            throw new ConfigException(place + ": nested too deeply");
-        }
-        if (parser.isCurrentAlias()) {
-            throw new ConfigException(place + ": aliases are not supported");
-        }
-        JsonToken token = parser.currentToken();
-        if (token == JsonToken.START_OBJECT) {
-            return mapping(parser, place, depth);
-        }
-        if (token == JsonToken.START_ARRAY) {
-            List<YamlNode> items = new ArrayList<>();
-            while (parser.nextToken() != JsonToken.END_ARRAY) {
-                items.add(read(parser, depth + 1));
+        private YamlNode read(Node node, int depth) throws ConfigException {
+            if (depth > MAX_DEPTH) {
+                throw wrong(node, "nested too deeply");
             }
-            return new Sequence(List.copyOf(items), place);
-        }
-        return new Scalar(token == JsonToken.VALUE_NULL ? "" : String.valueOf(parser.getText()), place);
-    }
-
-    private static Mapping mapping(YAMLParser parser, String place, int depth) throws IOException, ConfigException {
-        Map<String, Entry> entries = new LinkedHashMap<>();
-        while (parser.nextToken() != JsonToken.END_OBJECT) {
-            String key = String.valueOf(parser.currentName());
-            String at = place(parser.currentTokenLocation());
-            parser.nextToken();
-            if (entries.put(key, new Entry(key, at, read(parser, depth + 1))) != null) {
-                throw new ConfigException(at + ": '" + key + "' is given twice");
+            if (++values > MAX_VALUES) {
+                throw wrong(node, "too many values: at most " + MAX_VALUES + ", with those that aliases repeat");
             }
+            if (node instanceof MappingNode mapping) {
+                return mapping(mapping, depth);
+            }
+            if (node instanceof SequenceNode sequence) {
+                List<YamlNode> items = new ArrayList<>();
+                for (Node item : sequence.getValue()) {
+                    items.add(read(item, depth + 1));
+                }
+                return new Sequence(List.copyOf(items), place(node.getStartMark()));
+            }
+            return new Scalar(
+                    node.getTag().equals(Tag.NULL) ? "" : ((ScalarNode) node).getValue(), place(node.getStartMark()));
         }
-        return new Mapping(entries, place);
-    }
 
-    private static String place(Mark mark) {
-        return "line " + (mark.getLine() + 1) + ", column " + (mark.getColumn() + 1);
-    }
+        private Mapping mapping(MappingNode node, int depth) throws ConfigException {
+            Map<String, Entry> entries = new LinkedHashMap<>();
+            List<YamlNode> merged = new ArrayList<>();
+            for (NodeTuple tuple : node.getValue()) {
+                if (!(tuple.getKeyNode() instanceof ScalarNode key)) {
+                    throw wrong(tuple.getKeyNode(), "a key must be plain text");
+                }
+                String name = key.getValue();
+                YamlNode value = read(tuple.getValueNode(), depth + 1);
+                boolean template = tuple.getValueNode().getAnchor() != null || name.startsWith("x-");
+                if (key.getTag().equals(Tag.MERGE)) {
+                    merged.addAll(value instanceof Sequence several ? several.items() : List.of(value));
+                } else if (entries.put(name, new Entry(name, place(key.getStartMark()), value, template)) != null) {
+                    throw wrong(key, "'" + name + "' is given twice");
+                }
+            }
+            for (YamlNode defaults : merged) {
+                if (!(defaults instanceof Mapping mapping)) {
+                    throw new ConfigException(defaults.place() + ": '<<' needs a mapping, or a list of mappings");
+                }
+                mapping.entries().forEach(entries::putIfAbsent);
+            }
+            return new Mapping(entries, place(node.getStartMark()));
+        }
 
-    private static String place(@Nullable JsonLocation location) {
-        return location == null ? "" : "line " + location.getLineNr() + ", column " + location.getColumnNr();
+        private static ConfigException wrong(Node node, String what) {
+            return new ConfigException(place(node.getStartMark()) + ": " + what);
+        }
+
+        private static String place(Mark mark) {
+            return "line " + (mark.getLine() + 1) + ", column " + (mark.getColumn() + 1);
+        }
     }
 }

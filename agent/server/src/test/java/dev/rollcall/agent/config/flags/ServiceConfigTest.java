@@ -185,7 +185,7 @@ class ServiceConfigTest {
                 "services: [{name: a, port: 1, checks: [{tcp: 'a:1', every: 2s}]}]|line 1, column 53: unknown key 'every', known are http, tcp, grpc, command, ttl, id, name, notes, deregister-after, interval, timeout, rise, fall, tls, ca-file, tls-verify, method, headers, body, status, follow-redirects",
                 "services: [{name: a, port: 1, checks: [{tcp: 'a:1', interval: 2}]}]|line 1, column 63: interval: '2' is not a time with a unit such as 500ms, 10s or 5m",
                 "services: [{name: a, port: 1, ttl: 1s}]|line 1, column 12: ttl of 1s is out of range: use whole seconds from 2s to 24h",
-                "services: [{name: a, port: 1, zone: }]|line 1, column 36: zone needs a value",
+                "services: [{name: a, port: 1, zone: []}]|line 1, column 37: zone needs a value",
                 "services: [{name: a, port: 1}, {name: a, port: 1}]|service a is given twice as this host:1: give each instance an id of its own",
             })
     void fileErrorsNameLineAndColumn(String yaml, String message) {
@@ -313,7 +313,7 @@ class ServiceConfigTest {
         assertRefused("--check-ca-file " + dir, "--check-ca-file: " + dir + " cannot be read");
         assertRefused("--check-ca-file " + noPem, "there is no PEM certificate in it");
         assertRefused("--check-ca-file " + damaged, "certificate 1 cannot be read");
-        assertRefused("--check-tls-verify no", "--check-tls-verify: 'no' is not one of true, false");
+        assertRefused("--check-tls-verify x", "--check-tls-verify: 'x' is neither true nor false");
         assertRefused("--check-tls-verify false --check-ca-file " + CA_FILE, "contradict each other");
         for (String flags :
                 List.of("--check http://a/ --check-ca-file " + CA_FILE, "--check tcp://a:1 --check-tls-verify false")) {

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.agent.client.AuthenticatedBackend;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.config.WatchedFile;
+import dev.rollcall.agent.config.flags.ConfigLoader;
 import dev.rollcall.agent.etcd.FakeMember;
 import dev.rollcall.agent.etcd.MemberBackend;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
@@ -17,13 +19,18 @@ import io.etcd.jetcd.Client;
 import io.etcd.jetcd.auth.Permission;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests authentication with jetcd, and with the client of agents. */
 class AuthClientsTest {
@@ -111,6 +118,29 @@ class AuthClientsTest {
             get(root.getAuthClient().userChangePassword(bytes("alice"), bytes("alice password")));
         }
         await(alice.put("a", "3", 0));
+        await(alice.close());
+    }
+
+    /** The file gets the new password first, and the store later. */
+    @Test
+    void agentsFollowTheirPasswordFile(@TempDir Path directory) throws Exception {
+        Path file = Files.writeString(directory.resolve("password"), "alice password\n");
+        AgentConfig config =
+                ConfigLoader.load(new String[] {"--agent-user=alice", "--agent-password-file=" + file}, Map.of());
+        AgentConfig.Credentials user = Objects.requireNonNull(config.auth().agent());
+        EtcdClient alice = new EtcdClient(
+                server.vertx(), new AuthenticatedBackend(backend, user.user(), user.passwords(), user.source()));
+        Files.delete(file);
+        config.files().forEach(WatchedFile::refresh);
+        assertEquals("alice password", user.password());
+
+        Files.writeString(file, "new\n");
+        config.files().forEach(WatchedFile::refresh);
+        await(alice.put("a", "1", 0));
+        try (Client root = login("root", "root password")) {
+            get(root.getAuthClient().userChangePassword(bytes("alice"), bytes("new")));
+        }
+        await(alice.put("a", "2", 0));
         await(alice.close());
     }
 

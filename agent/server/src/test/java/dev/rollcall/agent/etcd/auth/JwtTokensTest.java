@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.config.WatchedFile;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.storage.auth.Principal;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,7 +47,27 @@ class JwtTokensTest {
     }
 
     private static JwtTokens tokens(String method, @Nullable String publicKey, @Nullable String privateKey) {
-        return new JwtTokens(new AgentConfig.Jwt(method, publicKey, privateKey, TTL), () -> 7);
+        return new JwtTokens(new AgentConfig.Jwt(method, file(publicKey), file(privateKey), TTL), () -> 7);
+    }
+
+    private static @Nullable WatchedFile<byte[]> file(@Nullable String name) {
+        return name == null ? null : new WatchedFile<>("--auth-token", Path.of(name), (path, content) -> content);
+    }
+
+    @Test
+    void followsReplacedKeys() throws Exception {
+        WatchedFile<byte[]> key = Objects.requireNonNull(
+                file(write("key", "PRIVATE KEY", pair("EC", 256).getPrivate())));
+        JwtTokens tokens = new JwtTokens(new AgentConfig.Jwt("ES256", null, key, TTL), () -> 7);
+        String old = issue(tokens);
+        Files.writeString(directory.resolve("key"), "-----BEGIN");
+        key.refresh();
+        assertEquals(new Principal("alice", 7), tokens.verify(old));
+
+        String replaced = write("key", "PRIVATE KEY", pair("EC", 256).getPrivate());
+        key.refresh();
+        assertNull(tokens.verify(old));
+        assertEquals(new Principal("alice", 7), tokens("ES256", null, replaced).verify(issue(tokens)));
     }
 
     private static String issue(JwtTokens tokens) {
