@@ -1,30 +1,44 @@
 package dev.rollcall.agent;
 
-import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfigException;
-import dev.rollcall.agent.config.flags.ConfigLoader;
+import dev.rollcall.agent.config.flags.RestoreFlags;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.member.membership.RestoredCluster;
-import dev.rollcall.storage.row.StateMeta;
-import dev.rollcall.storage.sqlite.DamagedFileException;
 import dev.rollcall.storage.sqlite.DataDirectoryException;
 import dev.rollcall.storage.sqlite.DiskException;
 import dev.rollcall.storage.sqlite.SavedSnapshot;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** {@code rollcall snapshot status} and {@code restore}: they read a saved snapshot and need no running agent. */
 final class SnapshotFiles {
-    private static final Set<String> RESTORE_FLAGS =
-            Set.of("name", "data-dir", "initial-cluster", "initial-advertise-peer-urls", "initial-cluster-token");
+    private static final String BUMP = "bump-revision";
+    private static final String MARK_COMPACTED = "mark-compacted";
+    private static final String REPLACE = "replace";
+    private static final String SKIP_HASH = "skip-hash-check";
+    /** Flags that need no value. */
+    private static final Set<String> SWITCHES = Set.of(MARK_COMPACTED, REPLACE, SKIP_HASH);
+
+    private static final Set<String> RESTORE_FLAGS = Set.of(
+            "name",
+            "data-dir",
+            "initial-cluster",
+            "initial-advertise-peer-urls",
+            "initial-cluster-token",
+            BUMP,
+            MARK_COMPACTED,
+            REPLACE,
+            SKIP_HASH);
     private static final Set<String> STATUS_FLAGS = Set.of("w", "write-out");
 
     private static final String STATUS_HELP = """
@@ -37,17 +51,22 @@ final class SnapshotFiles {
             """;
     private static final String RESTORE_HELP = """
             Usage: rollcall snapshot restore FILE [flags]
-            Creates the data directory of one member of a new cluster that starts with the snapshot's keys.
-            Run it once for each member with the same file, then start the members with the same flags.
+            Creates the store of one member of a new cluster that starts with the snapshot's keys.
+            Run it once for each member with the same file and --bump-revision, then start the members.
 
               --name NAME                          name of the member (default: default)
-              --data-dir DIR                       directory to create (default: NAME.rollcall)
+              --data-dir DIR                       data directory of the member (default: NAME.rollcall)
               --initial-cluster NAME=URL,..        all members of the new cluster (default: this member)
               --initial-advertise-peer-urls URL,.. peer URLs of this member (default: as in --initial-cluster)
               --initial-cluster-token TOKEN        distinguishes clusters with the same members
+              --bump-revision N                    adds N to the revision, so that it is above all that clients have seen
+              --mark-compacted                     makes watchers list the keys again; required with --bump-revision
+              --replace                            moves a store in the directory to DIR/replaced-1; other files stay
+              --skip-hash-check                    ignores the hash at the end of the file; rows are still verified
 
             Example: rollcall snapshot restore backup.db --name n1 --data-dir n1.rollcall
                        --initial-cluster n1=http://a:2380,n2=http://b:2380 --initial-advertise-peer-urls http://a:2380
+                       --bump-revision 1000000000 --mark-compacted
             """;
 
     private SnapshotFiles() {}
@@ -61,11 +80,11 @@ final class SnapshotFiles {
         }
     }
 
-    /** The file that a command works on, and its flags as {@code --name=value}. */
-    private record Arguments(Path file, List<String> flags) {
+    /** The file that a command works on, and the values of its flags by name. */
+    private record Arguments(Path file, Map<String, String> flags) {
         static Arguments parse(List<String> words, Set<String> known) throws UsageException {
             String file = null;
-            List<String> flags = new ArrayList<>();
+            Map<String, String> flags = new LinkedHashMap<>();
             boolean options = true;
             for (int i = 0; i < words.size(); i++) {
                 // The other commands also accept -wjson.
@@ -86,15 +105,42 @@ final class SnapshotFiles {
                 if (!known.contains(name)) {
                     throw new UsageException("unknown option '" + word + "'");
                 }
+                if (equals < 0 && SWITCHES.contains(name)) {
+                    flags.put(name, "true");
+                    continue;
+                }
                 if (equals < 0 && ++i == words.size()) {
                     throw new UsageException(word + " needs a value");
                 }
-                flags.add("--" + name + "=" + (equals < 0 ? words.get(i) : word.substring(equals + 1)));
+                flags.put(name, equals < 0 ? words.get(i) : word.substring(equals + 1));
             }
             if (file == null) {
                 throw new UsageException("name the file of the snapshot");
             }
             return new Arguments(Path.of(file), flags);
+        }
+
+        /** Removes a switch from the flags and returns whether it is on. */
+        boolean takeSwitch(String name) throws UsageException {
+            String value = Objects.requireNonNullElse(flags.remove(name), "false");
+            if (!value.matches("(?i)t(rue)?|1|f(alse)?|0")) {
+                throw new UsageException("--" + name + ": '" + value + "' is neither true nor false");
+            }
+            return value.matches("(?i)t(rue)?|1");
+        }
+
+        /** Removes the flags that change the revision and returns by how much it is increased. */
+        long takeBump() throws UsageException {
+            String value = Objects.requireNonNullElse(flags.remove(BUMP), "0");
+            long bump = value.matches("[0-9]{1,18}") ? Long.parseLong(value) : -1;
+            if (bump < 0 || bump >= SavedSnapshot.MAX_REVISION) {
+                throw new UsageException(
+                        "--" + BUMP + ": '" + value + "' is not a number below " + SavedSnapshot.MAX_REVISION);
+            }
+            if (takeSwitch(MARK_COMPACTED) != (bump > 0)) {
+                throw new UsageException("--" + MARK_COMPACTED + " and a --" + BUMP + " above 0 need each other");
+            }
+            return bump;
         }
     }
 
@@ -126,8 +172,8 @@ final class SnapshotFiles {
             return Main.USAGE;
         } catch (NoSuchFileException e) {
             err.append("rollcall: " + e.getFile() + " does not exist\n");
-        } catch (DamagedFileException e) {
-            err.append("rollcall: the snapshot is damaged: " + e.getMessage() + "\n");
+        } catch (AccessDeniedException e) {
+            err.append("rollcall: no permission for " + e.getFile() + "\n");
         } catch (IOException | DataDirectoryException | DiskException | StartException e) {
             err.append("rollcall: " + e.getMessage() + "\n");
         }
@@ -137,8 +183,8 @@ final class SnapshotFiles {
     private static String status(List<String> words) throws UsageException, IOException {
         Arguments arguments = Arguments.parse(words, STATUS_FLAGS);
         @Nullable String format = null;
-        for (String flag : arguments.flags()) {
-            format = flag.substring(flag.indexOf('=') + 1).toLowerCase(Locale.ROOT);
+        for (String value : arguments.flags().values()) {
+            format = value.toLowerCase(Locale.ROOT);
             if (!format.equals("json") && !format.equals("table")) {
                 throw new UsageException("unknown format '" + format + "'");
             }
@@ -160,17 +206,26 @@ final class SnapshotFiles {
 
     private static String restore(List<String> words) throws UsageException, IOException {
         Arguments arguments = Arguments.parse(words, RESTORE_FLAGS);
-        SavedSnapshot snapshot = SavedSnapshot.open(arguments.file());
-        AgentConfig config;
+        long bump = arguments.takeBump();
+        boolean replace = arguments.takeSwitch(REPLACE);
+        SavedSnapshot snapshot = arguments.takeSwitch(SKIP_HASH)
+                ? SavedSnapshot.openWithoutHashCheck(arguments.file())
+                : SavedSnapshot.open(arguments.file());
+        RestoreFlags member;
         try {
-            config = ConfigLoader.load(arguments.flags().toArray(String[]::new), Map.of());
+            member = RestoreFlags.read(arguments.flags().entrySet().stream()
+                    .map(flag -> "--" + flag.getKey() + "=" + flag.getValue())
+                    .toList());
         } catch (ConfigException e) {
             throw new UsageException(e.line());
         }
-        RestoredCluster cluster = RestoredCluster.of(config, snapshot.hash());
-        StateMeta restored = snapshot.restore(config.storage().dataDir(), cluster.identity(), cluster.members());
-        return "created " + config.storage().dataDir() + " for member "
+        RestoredCluster cluster = RestoredCluster.of(member.name(), member.bootstrap(), snapshot.hash(), bump);
+        SavedSnapshot.Restored restored = snapshot.restore(
+                member.dataDir(), new SavedSnapshot.Restore(cluster.identity(), cluster.members(), bump, replace));
+        return "created " + member.dataDir() + " for member "
                 + Long.toHexString(cluster.identity().memberId()) + " of the new cluster "
-                + Long.toHexString(cluster.identity().clusterId()) + " at revision " + restored.revision();
+                + Long.toHexString(cluster.identity().clusterId()) + " at revision "
+                + restored.state().revision()
+                + (restored.replaced() == null ? "" : "\nthe former store is in " + restored.replaced());
     }
 }

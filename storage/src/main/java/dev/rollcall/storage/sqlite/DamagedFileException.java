@@ -23,6 +23,11 @@ public final class DamagedFileException extends IllegalStateException {
         this.problem = problem;
     }
 
+    /** What is wrong with the file. */
+    String problem() {
+        return problem;
+    }
+
     /** The same damage, reported for the file that this one was copied from. */
     DamagedFileException ofSource(Path source) {
         return new DamagedFileException(source, problem, this);

@@ -14,7 +14,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
@@ -34,6 +36,8 @@ import org.jspecify.annotations.Nullable;
  * ballast       reserved disk space, deleted when the disk is full
  * native/       SQLite library unpacked by the driver
  * removed/      files of a member that was removed from its cluster
+ * replaced-1/   files of a member that a restore has replaced
+ * restoring/    a restore that is not complete
  * </pre>
  */
 public final class DataDirectory implements AutoCloseable {
@@ -45,6 +49,10 @@ public final class DataDirectory implements AutoCloseable {
 
     private static final Pattern MEMBER_FILE = Pattern.compile(
             "(log|state-\\d+|copy-\\d+)\\.db(-wal|-shm|-journal)?|log\\.end|progress|addresses|forced|incoming\\.(part|meta)");
+
+    /** Files by which the data directories of other programs are recognized, and the program. */
+    private static final Map<String, String> OTHER_STORES = new TreeMap<>(
+            Map.of("member/snap/db", "etcd", "member/wal", "etcd", "snap/db", "etcd", "raft/raft.db", "Consul"));
 
     private final Path path;
     private final FileChannel lockFile;
@@ -70,13 +78,10 @@ public final class DataDirectory implements AutoCloseable {
      */
     public static DataDirectory open(Path directory) {
         Path path = prepare(directory);
-        if (!HELD.add(path)) {
-            throw inUse(path);
-        }
-        FileChannel lockFile = null;
+        FileChannel lockFile = acquire(path);
         LogFile opened = null;
         try {
-            lockFile = lock(path);
+            check(path);
             DiskSpace space = DiskSpace.of(path);
             unpackSqliteInto(path.resolve("native"));
             Path log = path.resolve(LogFile.NAME);
@@ -86,12 +91,56 @@ public final class DataDirectory implements AutoCloseable {
         } catch (IOException e) {
             closeIfOpen(opened);
             release(path, lockFile);
-            throw new DataDirectoryException("cannot use data directory " + path + ": " + reason(e), e);
+            throw unusable(path, e);
         } catch (RuntimeException e) {
             closeIfOpen(opened);
             release(path, lockFile);
             throw e;
         }
+    }
+
+    /** Locks the directory until {@link #release}. */
+    static FileChannel acquire(Path path) {
+        if (!HELD.add(path)) {
+            throw inUse(path);
+        }
+        try {
+            return lock(path);
+        } catch (IOException e) {
+            HELD.remove(path);
+            throw unusable(path, e);
+        } catch (RuntimeException e) {
+            HELD.remove(path);
+            throw e;
+        }
+    }
+
+    private static DataDirectoryException unusable(Path path, IOException cause) {
+        return new DataDirectoryException("cannot use data directory " + path + ": " + reason(cause), cause);
+    }
+
+    /**
+     * Refuses a directory in which a member would start without the data that the operator expects. Does not modify it.
+     *
+     * @throws DataDirectoryException if it contains the store of another program or an incomplete restore
+     */
+    public static void check(Path directory) {
+        refuseOtherStore(directory);
+        if (Files.exists(directory.resolve(RestoreTarget.STAGING))) {
+            throw new DataDirectoryException(
+                    "data directory " + directory
+                            + " contains a restore that is not complete: run 'rollcall snapshot restore' again, with --replace");
+        }
+    }
+
+    private static void refuseOtherStore(Path directory) {
+        OTHER_STORES.forEach((file, program) -> {
+            if (!isUsed(directory) && Files.exists(directory.resolve(file))) {
+                throw new DataDirectoryException("data directory " + directory + " contains the store of " + program
+                        + " (" + file + "), which Rollcall cannot read: use another --data-dir, and copy the keys from"
+                        + " the running " + program + (program.equals("etcd") ? " with 'etcdctl make-mirror'" : ""));
+            }
+        });
     }
 
     private static void closeIfOpen(@Nullable LogFile log) {
@@ -131,7 +180,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /** Other files can be in the directory too, such as the saved services of an agent. */
-    private static List<Path> memberFiles(Path directory) throws IOException {
+    static List<Path> memberFiles(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             return List.of();
         }
@@ -187,7 +236,9 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    private static Path prepare(Path directory) {
+    /** Creates the directory if necessary, checks that it can be written, and returns its real path. */
+    static Path prepare(Path directory) {
+        refuseOtherStore(directory);
         if (Files.exists(directory) && !Files.isDirectory(directory)) {
             throw new DataDirectoryException("data directory " + directory + " is not a directory; use another one");
         }
@@ -266,7 +317,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /** Describes the error, because the JDK's message is often the path alone. */
-    private static String reason(IOException e) {
+    static String reason(IOException e) {
         if (!(e instanceof FileSystemException failed)) {
             return String.valueOf(e.getMessage());
         }
@@ -283,11 +334,9 @@ public final class DataDirectory implements AutoCloseable {
         return file + ": " + failed.getReason();
     }
 
-    private static void release(Path path, @Nullable FileChannel lockFile) {
+    static void release(Path path, FileChannel lockFile) {
         try {
-            if (lockFile != null) {
-                lockFile.close();
-            }
+            lockFile.close();
         } catch (IOException e) {
             throw new DataDirectoryException("cannot unlock data directory " + path, e);
         } finally {

@@ -1,22 +1,22 @@
 package dev.rollcall.storage.sqlite;
 
 import dev.rollcall.storage.member.MemberRow;
+import dev.rollcall.storage.row.KvRow;
 import dev.rollcall.storage.row.StateMeta;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.sql.SQLException;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A snapshot file written by {@code etcdctl snapshot save} or {@code rollcall snapshot save}: a state file followed by
@@ -26,7 +26,9 @@ public final class SavedSnapshot {
     /** Size of the hash at the end of the file. */
     public static final int HASH_BYTES = 32;
 
-    private static final int BLOCK_BYTES = 512;
+    /** Limit of a revision after a restore. It leaves half of the row ids for later writes. */
+    public static final long MAX_REVISION = Long.MAX_VALUE >> (KvRow.SUB_BITS + 1);
+
     private static final int BUFFER_BYTES = 1 << 20;
 
     private final Path path;
@@ -48,20 +50,38 @@ public final class SavedSnapshot {
     public record Summary(long hash, StateMeta state, long keys, long sizeBytes) {}
 
     /**
+     * Settings of a restore.
+     *
+     * @param owner the member and its cluster
+     * @param members members of the new cluster; they replace those in the snapshot
+     * @param revisionBump is added to the revision, and all earlier revisions are compacted; 0 for neither
+     * @param replace whether the directory may contain a store, which is moved aside
+     */
+    public record Restore(MemberIdentity owner, List<MemberRow> members, long revisionBump, boolean replace) {}
+
+    /**
+     * Result of a restore.
+     *
+     * @param replaced directory with the store that was moved aside; null if there was none
+     */
+    public record Restored(StateMeta state, @Nullable Path replaced) {}
+
+    /**
      * Opens a snapshot and verifies its hash.
      *
-     * @throws IOException if it cannot be read or the hash does not match
+     * @throws IOException if it cannot be read, is another kind of file, or the hash does not match
      */
     public static SavedSnapshot open(Path path) throws IOException {
-        long size = Files.size(path);
-        long trailerBytes = size % BLOCK_BYTES;
-        if (size < BLOCK_BYTES || (trailerBytes != 0 && trailerBytes != HASH_BYTES)) {
-            throw new IOException(path + " is not a snapshot: its size is " + size + " bytes");
+        SavedSnapshot snapshot = openWithoutHashCheck(path);
+        if (Files.size(path) > snapshot.stateBytes) {
+            checkHash(path, snapshot.stateBytes);
         }
-        if (trailerBytes == HASH_BYTES) {
-            checkHash(path, size - HASH_BYTES);
-        }
-        return new SavedSnapshot(path, size - trailerBytes);
+        return snapshot;
+    }
+
+    /** Like {@link #open}, but ignores the hash. The checksums of the rows are still verified. */
+    public static SavedSnapshot openWithoutHashCheck(Path path) throws IOException {
+        return new SavedSnapshot(path, SnapshotHeader.stateBytes(path));
     }
 
     /** Creates an empty file for a snapshot, readable by its owner only. Replaces an existing file. */
@@ -85,7 +105,7 @@ public final class SavedSnapshot {
                 left -= read;
             }
             if (!Arrays.equals(sha.digest(), in.readNBytes(HASH_BYTES))) {
-                throw new IOException(path + " is damaged: it does not match the hash at its end");
+                throw damaged(path, "it does not match the hash at its end");
             }
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every Java platform has SHA-256", e);
@@ -95,9 +115,7 @@ public final class SavedSnapshot {
     /**
      * Reads the whole snapshot and verifies all checksums.
      *
-     * @throws IOException if it cannot be read
-     * @throws DamagedFileException if a checksum does not match
-     * @throws DataDirectoryException if it is not a state file
+     * @throws IOException if it cannot be read or is damaged
      */
     public Summary summary() throws IOException {
         Path scratch = Files.createTempDirectory("rollcall-snapshot");
@@ -114,59 +132,67 @@ public final class SavedSnapshot {
                 image.forEachRow(row -> keys[0]++);
                 return new Summary(hash, image.meta(), keys[0], stateBytes);
             }
+        } catch (DamagedFileException e) {
+            throw damaged(path, e.problem());
         } finally {
-            delete(scratch);
+            RestoreTarget.delete(scratch);
         }
+    }
+
+    private static IOException damaged(Path path, String problem) {
+        return new IOException(path + " is damaged: " + problem + "; use another copy or an earlier snapshot");
     }
 
     /**
-     * Atomically creates the data directory of a member of a new cluster that starts with this state.
+     * Creates the store of a member of a new cluster that starts with this state. Changes no existing file before the snapshot
+     * is verified.
      *
-     * @param directory must be empty or not exist
-     * @param owner the member and its cluster
-     * @param members members of the new cluster; they replace those in the snapshot
-     * @throws IOException if the directory is in use or cannot be written, or the snapshot cannot be read
-     * @throws DamagedFileException if a checksum does not match
+     * @throws IOException if the snapshot cannot be read or is damaged, or the directory cannot be written
+     * @throws DataDirectoryException if the directory is in use
      */
-    public StateMeta restore(Path directory, MemberIdentity owner, List<MemberRow> members) throws IOException {
-        Path target = directory.toAbsolutePath();
-        if (Files.exists(target) && !isEmptyDirectory(target)) {
-            throw new IOException("data directory " + target + " is not empty");
-        }
-        Path staging = target.resolveSibling(target.getFileName() + ".restoring");
-        delete(staging);
-        try {
-            StateMeta restored = build(staging, owner, members);
-            Files.deleteIfExists(target);
-            Files.move(staging, target, StandardCopyOption.ATOMIC_MOVE);
-            PrivateFiles.force(StateCopy.parentOf(target));
-            return restored;
-        } finally {
-            delete(staging);
+    public Restored restore(Path directory, Restore settings) throws IOException {
+        try (RestoreTarget target = RestoreTarget.open(directory, settings.replace())) {
+            StateMeta state = build(target.staging(), settings);
+            return new Restored(state, target.install());
+        } catch (DamagedFileException e) {
+            throw damaged(path, e.problem());
+        } catch (FileSystemException e) {
+            throw new IOException("cannot restore into " + directory + ": " + DataDirectory.reason(e), e);
         }
     }
 
-    private StateMeta build(Path staging, MemberIdentity owner, List<MemberRow> members) throws IOException {
-        PrivateFiles.createDirectory(staging);
-        Path state = staging.resolve("state-1.db");
-        PrivateFiles.createFile(state);
-        copyTo(state);
-        try (FileChannel channel = FileChannel.open(state, StandardOpenOption.WRITE)) {
-            channel.force(true);
+    private StateMeta build(Path staging, Restore settings) throws IOException {
+        try (DataDirectory fresh = DataDirectory.open(staging)) {
+            Path state = staging.resolve(fresh.stateFileName());
+            PrivateFiles.createFile(state);
+            copyTo(state);
+            try (FileChannel channel = FileChannel.open(state, StandardOpenOption.WRITE)) {
+                channel.force(true);
+            }
+            StateMeta restored = adapt(state, settings);
+            fresh.log().initializeRestored(settings.owner(), settings.members(), restored);
+            return restored;
         }
-        StateMeta restored;
+    }
+
+    /** Verifies the copy of the state and makes it that of the new cluster. */
+    private StateMeta adapt(Path state, Restore settings) throws IOException {
         try (StateFile file = StateFile.open(state)) {
             StateFileImage image = file.image();
             image.forEachRow(row -> {});
-            restored = image.meta();
-            file.assignTo(owner.clusterId(), members);
+            StateMeta meta = image.meta();
+            if (settings.revisionBump() > MAX_REVISION - meta.revision()) {
+                throw new IOException(path + " has revision " + meta.revision() + ": use a --bump-revision of at most "
+                        + (MAX_REVISION - meta.revision()));
+            }
+            if (settings.revisionBump() > 0) {
+                meta = file.skipTo(meta.revision() + settings.revisionBump(), meta);
+            }
+            file.assignTo(settings.owner().clusterId(), settings.members());
+            return meta;
         } catch (SQLException e) {
             throw new IOException("writing " + state + ": " + e.getMessage(), e);
         }
-        try (DataDirectory fresh = DataDirectory.open(staging)) {
-            fresh.log().initializeRestored(owner, members, restored);
-        }
-        return restored;
     }
 
     /** CRC-32C of the whole file, which identifies the snapshot. */
@@ -188,25 +214,6 @@ public final class SavedSnapshot {
                 }
                 out.write(buffer, 0, read);
                 left -= read;
-            }
-        }
-    }
-
-    private static boolean isEmptyDirectory(Path path) throws IOException {
-        if (!Files.isDirectory(path)) {
-            return false;
-        }
-        try (Stream<Path> files = Files.list(path)) {
-            return files.findAny().isEmpty();
-        }
-    }
-
-    private static void delete(Path directory) throws IOException {
-        if (Files.exists(directory)) {
-            try (Stream<Path> files = Files.walk(directory)) {
-                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.delete(file);
-                }
             }
         }
     }

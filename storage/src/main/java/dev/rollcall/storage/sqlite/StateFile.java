@@ -182,6 +182,19 @@ final class StateFile implements AutoCloseable {
         file.checkpoint();
     }
 
+    /**
+     * Moves the state to a higher revision and compacts it there. Every revision has an event, so this one deletes the empty
+     * key, which no range contains.
+     */
+    StateMeta skipTo(long revision, StateMeta from) throws SQLException {
+        StateMeta skipped = new StateMeta(from.applied(), from.term(), revision, revision, from.compactFinished());
+        insert(new KvRow(revision, 0, new byte[0], 0, 0, 0, true, new byte[0]));
+        put(skipped);
+        rowChecksum.write(statements.putRowChecksum());
+        file.commit();
+        return skipped;
+    }
+
     Path path() {
         return file.path();
     }

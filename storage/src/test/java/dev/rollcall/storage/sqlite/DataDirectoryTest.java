@@ -17,6 +17,8 @@ import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class DataDirectoryTest {
     @TempDir
@@ -227,5 +229,31 @@ class DataDirectoryTest {
 
     private static String mode(Path path) throws IOException {
         return PosixFilePermissions.toString(Files.getPosixFilePermissions(path));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"member/snap/db, etcd", "member/wal/0.wal, etcd", "snap/db, etcd", "raft/raft.db, Consul"})
+    void refusesDirectoryOfAnotherStore(String file, String program) throws IOException {
+        Path path = parent.resolve("other");
+        Files.createDirectories(path.resolve(file).getParent());
+        Files.createFile(path.resolve(file));
+        String message = rejection(path);
+        assertTrue(message.contains("the store of " + program), message);
+        try (var files = Files.list(path)) {
+            assertEquals(1, files.count());
+        }
+    }
+
+    /** Earlier releases create their store there. */
+    @Test
+    void opensStoreBesideThatOfEtcd() throws IOException {
+        UUID id;
+        try (DataDirectory directory = DataDirectory.open(parent)) {
+            id = directory.directoryId();
+        }
+        Files.createDirectories(parent.resolve("member/wal"));
+        try (DataDirectory directory = DataDirectory.open(parent)) {
+            assertEquals(id, directory.directoryId());
+        }
     }
 }

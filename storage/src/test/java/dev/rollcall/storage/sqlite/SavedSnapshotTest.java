@@ -5,12 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import dev.rollcall.storage.api.AlarmRequest;
 import dev.rollcall.storage.api.AlarmType;
+import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.apply.ReplicatedState;
 import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;
+import dev.rollcall.storage.mvcc.KvStore;
 import dev.rollcall.storage.row.AlarmRow;
 import dev.rollcall.storage.row.StateMeta;
 import java.io.IOException;
@@ -81,19 +85,34 @@ class SavedSnapshotTest {
     }
 
     @Test
-    void rejectsOtherFiles() throws IOException {
-        Path other = temp.resolve("other");
-        Files.write(other, new byte[700]);
-        assertThrows(IOException.class, () -> SavedSnapshot.open(other));
-        Files.write(other, new byte[1024]);
-        assertThrows(RuntimeException.class, () -> SavedSnapshot.open(other).summary());
+    void bumpedRevisionIsCompactedAndKeepsAllKeys() throws IOException {
+        Path target = temp.resolve("bumped");
+        MemberIdentity owner = new MemberIdentity(DiskMember.CLUSTER, 1);
+        SavedSnapshot.open(file).restore(target, new SavedSnapshot.Restore(owner, MEMBERS, 1_000, false));
+        RangeRequest.Builder all = RangeRequest.newBuilder()
+                .setKey(ByteString.copyFrom(new byte[1]))
+                .setRangeEnd(ByteString.copyFrom(new byte[1]));
+        try (DiskMember member = new DiskMember(target)) {
+            KvStore kv = member.state.kv();
+            assertEquals(List.of(1_101L, 1_101L), List.of(kv.revision(), kv.compactRevision()));
+            assertEquals(100, kv.range(all.build()).body().getCount());
+            assertThrows(EtcdException.class, () -> kv.feed().history(102, 1_101, 10));
+            // Clients resume their watches at the compact revision.
+            assertEquals(1, kv.feed().history(1_101, 1_101, 10).size());
+            member.put("next", "v");
+        }
+        try (DiskMember member = new DiskMember(target)) {
+            assertEquals(1_102, member.state.kv().revision());
+            assertEquals(101, member.state.kv().range(all.build()).body().getCount());
+        }
     }
 
     @Test
     void restoresMemberOfNewCluster() throws IOException {
         Path target = temp.resolve("made");
-        StateMeta restored = SavedSnapshot.open(file).restore(target, OWNER, MEMBERS);
-        assertFalse(Files.exists(temp.resolve("made.restoring")));
+        StateMeta restored = SavedSnapshot.open(file)
+                .restore(target, new SavedSnapshot.Restore(OWNER, MEMBERS, 0, false))
+                .state();
         try (DataDirectory directory = DataDirectory.open(target)) {
             assertFalse(directory.fresh());
             SqliteLog log = SqliteLog.open(directory, OWNER);
@@ -107,7 +126,5 @@ class SavedSnapshotTest {
             state.close();
             log.close();
         }
-        assertThrows(
-                IOException.class, () -> SavedSnapshot.open(file).restore(target, OWNER, MEMBERS), "it is not empty");
     }
 }

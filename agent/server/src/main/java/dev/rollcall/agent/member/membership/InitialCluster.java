@@ -25,30 +25,29 @@ record InitialCluster(MemberIdentity identity, List<MemberRow> members) {
      * @throws StartException if this member is missing, or two members have the same peer URLs
      */
     static InitialCluster of(AgentConfig config) {
-        return of(config, config.cluster().bootstrap().token());
+        AgentConfig.Bootstrap bootstrap = config.cluster().bootstrap();
+        return of(config.identity().name(), bootstrap, bootstrap.token());
     }
 
     /** Like {@link #of(AgentConfig)}, with another token. */
-    static InitialCluster of(AgentConfig config, String token) {
-        AgentConfig.Cluster cluster = config.cluster();
+    static InitialCluster of(String name, AgentConfig.Bootstrap bootstrap, String token) {
         List<MemberRow> members = new ArrayList<>();
         Set<Long> ids = new HashSet<>();
         long self = 0;
-        for (var entry : cluster.bootstrap().initialCluster().entrySet()) {
+        for (var entry : bootstrap.initialCluster().entrySet()) {
             List<String> urls =
                     entry.getValue().stream().map(HttpUrl::toString).sorted().toList();
             long id = ClusterIdentity.memberId(urls, token);
             if (!ids.add(id)) {
                 throw new StartException("--initial-cluster has the peer URLs " + urls + " twice");
             }
-            if (entry.getKey().equals(config.identity().name())) {
+            if (entry.getKey().equals(name)) {
                 self = id;
             }
             members.add(new MemberRow(id, "", MemberRole.VOTER, urls, List.of()));
         }
         if (self == 0) {
-            throw new StartException("--initial-cluster does not contain this member, --name "
-                    + config.identity().name());
+            throw new StartException("--initial-cluster does not contain this member, --name " + name);
         }
         return new InitialCluster(new MemberIdentity(ClusterIdentity.clusterId(ids), self), members);
     }

@@ -15,13 +15,16 @@ import java.util.List;
  */
 public record RestoredCluster(MemberIdentity identity, List<MemberRow> members) {
     /**
-     * @param config configuration of the member and its cluster
+     * @param name name of this member
      * @param snapshotHash hash of the snapshot file
+     * @param revisionBump part of the ids, because members with different revisions must not form one cluster
      * @throws StartException if {@code --initial-cluster} does not contain this member, or has the same peer URLs twice
      */
-    public static RestoredCluster of(AgentConfig config, long snapshotHash) {
-        String token = config.cluster().bootstrap().token() + "\n" + Long.toHexString(snapshotHash);
-        InitialCluster cluster = InitialCluster.of(config, token);
+    public static RestoredCluster of(
+            String name, AgentConfig.Bootstrap bootstrap, long snapshotHash, long revisionBump) {
+        String token = bootstrap.token() + "\n" + Long.toHexString(snapshotHash)
+                + (revisionBump == 0 ? "" : "+" + revisionBump);
+        InitialCluster cluster = InitialCluster.of(name, bootstrap, token);
         return new RestoredCluster(cluster.identity(), cluster.members());
     }
 }
