@@ -98,7 +98,7 @@ final class OutageLog {
     private void remind(long nowNanos, List<Line> lines) {
         List<String> ongoing = new ArrayList<>();
         outages.forEach((subject, outage) -> {
-            if (outage.reported) {
+            if (outage.reported && outage.down) {
                 ongoing.add(subject + duration(outage, nowNanos) + ": " + outage.reason);
             }
         });

@@ -60,6 +60,16 @@ class OutageLogTest {
         assertEquals("outage ended: store, 59 times in 9 min 45 s", lines.get(lines.size() - 1));
     }
 
+    @Test
+    void doesNotRemindOfSubjectThatIsBack() {
+        advance(5, STORE);
+        advance(5, NOTHING);
+        advance(24, STORE);
+        lines.clear();
+        advance(100, NOTHING);
+        assertEquals(List.of("outage ended: store, for 24 s"), lines);
+    }
+
     /** Advances the time with these subjects unavailable. */
     private void advance(int seconds, Map<String, String> unavailable) {
         for (int i = 0; i < seconds; i++) {
