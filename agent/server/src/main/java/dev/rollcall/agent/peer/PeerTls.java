@@ -15,6 +15,8 @@ import java.net.Socket;
 import java.net.UnknownHostException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSocket;
@@ -26,6 +28,7 @@ public final class PeerTls {
 
     private final @Nullable TlsCredentials credentials;
     private final boolean checksAddresses;
+    private final Supplier<Stream<HttpUrl>> memberUrls;
 
     /**
      * Creates the settings of a member.
@@ -34,8 +37,19 @@ public final class PeerTls {
      * @param checksAddresses whether the address of a connecting member has to match its certificate
      */
     public PeerTls(@Nullable TlsCredentials credentials, boolean checksAddresses) {
+        this(credentials, checksAddresses, Stream::empty);
+    }
+
+    /**
+     * Creates the settings of a member that accepts connections.
+     *
+     * @param memberUrls peer URLs of the members that may connect; called on a worker thread
+     */
+    public PeerTls(
+            @Nullable TlsCredentials credentials, boolean checksAddresses, Supplier<Stream<HttpUrl>> memberUrls) {
         this.credentials = credentials;
         this.checksAddresses = checksAddresses;
+        this.memberUrls = memberUrls;
     }
 
     /** Why this member must not listen at a URL; null if it may. */
@@ -114,17 +128,31 @@ public final class PeerTls {
         }
     }
 
-    /** Requires that an address is in a certificate, directly or by a host name, unless it has neither. As in etcd. */
-    static void requireAddress(X509Certificate certificate, String address) throws IOException {
+    /**
+     * Requires that an address is in a certificate, directly or by a host name, unless it has neither.
+     *
+     * <p>etcd compares a wildcard only with the reverse name of the address. In Kubernetes that name has the cluster domain
+     * appended and may be that of another Service, so names that the wildcard covers are resolved too.
+     */
+    private void requireAddress(X509Certificate certificate, String address) throws IOException {
         List<String> names = CertificateNames.dnsNames(certificate);
         List<String> addresses = CertificateNames.ipAddresses(certificate);
         if ((names.isEmpty() && addresses.isEmpty())
                 || CertificateNames.isValidFor(certificate, address)
-                || names.stream().anyMatch(name -> resolvesTo(name, address))) {
+                || names.stream().anyMatch(name -> resolvesTo(name, address))
+                || memberUrls
+                        .get()
+                        .map(HttpUrl::host)
+                        .distinct()
+                        .anyMatch(
+                                host -> CertificateNames.isValidFor(certificate, host) && resolvesTo(host, address))) {
             return;
         }
         String host = InetAddress.getByName(address).getCanonicalHostName();
-        if (names.stream().noneMatch(name -> CertificateNames.matches(name, host))) {
+        String label = host.replaceFirst("\\..*", "");
+        if (names.stream()
+                .noneMatch(name -> CertificateNames.matches(name, host)
+                        || (name.startsWith("*.") && resolvesTo(label + name.substring(1), address)))) {
             throw new IOException("its certificate is for " + names + " " + addresses + " and not for its address "
                     + address + " (" + host + "); behind NAT, use --peer-skip-client-san-verification");
         }
