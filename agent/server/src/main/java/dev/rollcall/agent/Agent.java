@@ -33,12 +33,15 @@ import dev.rollcall.agent.member.membership.StartupProgress;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.agent.runtime.IdleCheck;
+import dev.rollcall.agent.runtime.ShutdownSteps;
+import dev.rollcall.agent.runtime.ShutdownSteps.Step;
 import dev.rollcall.agent.runtime.SystemdNotifier;
 import dev.rollcall.agent.tls.CertificateNames;
 import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.sqlite.AddressFile;
+import dev.rollcall.storage.sqlite.DataDirectory;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
@@ -70,13 +73,12 @@ public final class Agent {
     private static final Logger log = LoggerFactory.getLogger(Agent.class);
     private static final int MAX_EVENT_LOOPS = 4;
     private static final long START_TIMEOUT_S = 30;
-    /** Timeout of each shutdown step. Together they fit into the 10 s that container runtimes allow. */
-    private static final long CLOSE_TIMEOUT_S = 3;
-
     private static final Duration HEALTH_TIMEOUT = Duration.ofSeconds(5);
     private static final long PROGRESS_MS = 1_000;
 
     private final AgentConfig config;
+    /** Whether the flags make this agent a voter. After the loss of its disk, its role is another one. */
+    private final boolean configuredVoter;
     /** Number of event loops. One processor is left for the other threads. */
     private final int loops =
             Math.max(1, Math.min(MAX_EVENT_LOOPS, Runtime.getRuntime().availableProcessors() - 1));
@@ -109,7 +111,8 @@ public final class Agent {
     private record Components(
             AgentRole role, Backend own, BackendHealth health, StatusProbes probes, Discovery discovery) {}
 
-    private Agent(AgentConfig config) {
+    private Agent(AgentConfig config, boolean configuredVoter) {
+        this.configuredVoter = configuredVoter;
         this.systemd = SystemdNotifier.to(System.getenv("NOTIFY_SOCKET"));
         this.config = config;
         if (config.identity().role() != ConfiguredRole.VOTER) {
@@ -150,7 +153,7 @@ public final class Agent {
         this.probeHandler = httpHandler;
         this.ownAddresses = Discovery.ownAddresses(config);
         this.ports = ports(connections);
-        new CertificateRefresh(vertx, config.tls().all()).start(metrics);
+        new CertificateRefresh(vertx, config).start(metrics);
         this.dns = new DnsServer(config.discovery().dns(), metrics);
     }
 
@@ -224,7 +227,7 @@ public final class Agent {
      * configuration error.
      */
     private SocketAddress replaceLostAddress(SocketAddress given) {
-        if (config.identity().role() != ConfiguredRole.VOTER || !HostAddress.isUnassigned(given.host())) {
+        if (config.identity().role() == ConfiguredRole.CLIENT || !HostAddress.isUnassigned(given.host())) {
             return given;
         }
         return Optional.ofNullable(
@@ -253,10 +256,9 @@ public final class Agent {
 
     /** Takes time in proportion to the size of the store. */
     private Components recover() {
-        boolean voter = config.identity().role() == ConfiguredRole.VOTER;
         AgentRole role = switch (config.identity().role()) {
             case VOTER -> new VoterRole(vertx, config, metrics, this::exitRemoved, recovery);
-            case AUTO -> new AutoRole(vertx, config, metrics);
+            case AUTO -> new AutoRole(vertx, config, metrics, configuredVoter);
             case CLIENT -> new ClientRole(vertx, config);
         };
         StatusProbes probes = new StatusProbes(
@@ -265,8 +267,7 @@ public final class Agent {
                 config.auth().agent());
         Backend own = role.backendAs(config.auth().agent());
         Discovery discovery = new Discovery(vertx, config, metrics, dns, ownAddresses, role, probes);
-        BackendHealth health =
-                new BackendHealth(own, voter, HEALTH_TIMEOUT, recovery::text, role::arriving, discovery::checkProblem);
+        BackendHealth health = new BackendHealth(own, role, HEALTH_TIMEOUT, recovery::text, discovery::checkProblem);
         return new Components(role, own, health, probes, discovery);
     }
 
@@ -286,7 +287,11 @@ public final class Agent {
         config.log().warnings().forEach(log::warn);
         AtomicBoolean failed = new AtomicBoolean();
         try {
-            Agent agent = new Agent(LostDisk.check(ClusterDiscovery.complete(config)));
+            ConfiguredRole role = config.identity().role();
+            if (role != ConfiguredRole.CLIENT) {
+                DataDirectory.check(config.storage().dataDir()); // before this agent joins a cluster
+            }
+            Agent agent = new Agent(LostDisk.check(ClusterDiscovery.complete(config)), role == ConfiguredRole.VOTER);
             // Before the start, which can take minutes for a large store.
             Runtime.getRuntime().addShutdownHook(new Thread(() -> agent.shutDown(failed.get()), "stop"));
             agent.start();
@@ -363,8 +368,8 @@ public final class Agent {
         created.role().followAddress(address -> addressChanged(discovery, address));
         outageTimer =
                 OutageWatch.start(vertx, created.role(), discovery.registry().table());
-        if (config.identity().role() == ConfiguredRole.VOTER) {
-            IdleCheck.start(vertx); // the heap of other agents hardly grows
+        if (config.identity().role() != ConfiguredRole.CLIENT) {
+            IdleCheck.start(vertx); // the heap of a client agent hardly grows
         }
         serving = true;
         vertx.runOnContext(v -> announceReady(created, progressTimer));
@@ -416,7 +421,7 @@ public final class Agent {
         return router;
     }
 
-    /** Drains and deregisters the services, transfers leadership and closes all components. */
+    /** Transfers leadership, drains and deregisters the services, and closes all components. */
     private void stop() {
         log.info("stopping");
         systemd.stopping();
@@ -426,36 +431,24 @@ public final class Agent {
         }
         vertx.cancelTimer(outageTimer);
         // A removed member cannot write; the leases of its services expire.
-        finish(
-                created.discovery().registry().stop(),
-                CLOSE_TIMEOUT_S
-                        + (isRemoved() ? 0 : config.discovery().drainDelay().toSeconds()),
-                "cannot deregister services, which remain registered until their leases expire");
+        ShutdownSteps steps = new ShutdownSteps(
+                isRemoved() ? Duration.ZERO : config.discovery().drainDelay());
+        // First, because the cluster waits for an election if the leader is killed during a later step.
+        steps.run(Step.LEADERSHIP, created.role()::transferLeadership);
+        steps.await(Step.SERVICES, created.discovery().registry().stop());
         // After the services of this agent, so that their end is recorded.
-        finish(created.discovery().history().stop(), 1, "cannot hand over the history to another agent");
-        finish(connections.drain(), CLOSE_TIMEOUT_S, "closing connections with calls in flight");
-        finish(
-                Future.join(ports.stream().map(ClientPorts::close).toList()),
-                CLOSE_TIMEOUT_S,
-                "cannot close the client port");
-        finish(dns.close(), CLOSE_TIMEOUT_S, "cannot close the DNS server");
-        created.discovery().close();
-        created.role().stop();
+        steps.await(Step.HISTORY, created.discovery().history().stop());
+        steps.await(Step.CALLS, connections.drain());
+        steps.await(
+                Step.PORTS,
+                Future.join(Future.join(ports.stream().map(ClientPorts::close).toList()), dns.close()));
+        steps.run(Step.STORE, () -> {
+            created.discovery().close();
+            created.role().stop();
+        });
         vertx.close();
         systemd.close();
         log.info("stopped");
-    }
-
-    private static void finish(Future<?> end, long timeoutS, String failure) {
-        try {
-            end.toCompletionStage().toCompletableFuture().get(timeoutS, TimeUnit.SECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } catch (ExecutionException e) {
-            log.warn("{}: {}", failure, e.getMessage());
-        } catch (TimeoutException e) {
-            log.warn("{}: timed out after {} s", failure, timeoutS);
-        }
     }
 
     private static <T> T await(Future<T> future) {

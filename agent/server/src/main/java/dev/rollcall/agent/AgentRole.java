@@ -3,13 +3,14 @@ package dev.rollcall.agent;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.AuthenticatedBackend;
 import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.http.BackendHealth;
 import io.vertx.core.Future;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The parts of an agent that depend on its role: a voter has a store, a client forwards to members. */
-interface AgentRole {
+interface AgentRole extends BackendHealth.Role {
     /** Executes the etcd calls of clients. */
     Backend backend();
 
@@ -25,7 +26,7 @@ interface AgentRole {
 
     /** Adds the credentials of a user to a backend; null for none. */
     static Backend as(AgentConfig.@Nullable Credentials user, Backend backend) {
-        return user == null ? backend : new AuthenticatedBackend(backend, user.user(), user.password());
+        return user == null ? backend : new AuthenticatedBackend(backend, user.user(), user.passwords(), user.source());
     }
 
     /**
@@ -40,10 +41,8 @@ interface AgentRole {
     /** Stops the backend. Blocks. */
     void stop();
 
-    /** Progress of a snapshot that is being received, as text; null if there is none. */
-    default @Nullable String arriving() {
-        return null;
-    }
+    /** Makes another voter the leader if this agent is. Blocks. */
+    default void transferLeadership() {}
 
     /** Whether the cluster's member list contains this agent's name, if it is a member. A learner has caught up by then. */
     default boolean isPublished() {

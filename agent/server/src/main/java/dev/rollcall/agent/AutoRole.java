@@ -10,11 +10,13 @@ import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.Lease;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.HttpUrl;
+import dev.rollcall.agent.etcd.concurrency.ConcurrencyBackend;
 import dev.rollcall.agent.http.metrics.Metrics;
 import dev.rollcall.agent.join.MemberQuery;
 import dev.rollcall.agent.member.api.MemberRemovedException;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.member.autopilot.AgentOffer;
+import dev.rollcall.agent.member.autopilot.MissingVote;
 import dev.rollcall.agent.member.membership.StartupProgress;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.registry.model.ServiceDefinition;
@@ -37,6 +39,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,8 +48,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The role of an agent that becomes a voter when the cluster needs one. Until then it forwards calls like a client agent and
  * offers itself to the leader ({@link AgentOffer}). When the leader has added it as a learner, it starts a member in this
- * process. New calls use that member once it is a voter; open streams stay where they are. When the member is removed, the
- * agent continues as a client. It never creates a cluster.
+ * process. New calls use that member once it is a voter; open streams stay where they are. When the member is removed, its
+ * streams end and the agent continues as a client. It never creates a cluster.
  *
  * <p>One thread starts and stops the member, because both block.
  */
@@ -65,7 +68,9 @@ final class AutoRole implements AgentRole {
 
     private final Vertx vertx;
     private final AgentConfig config;
+    /** For the metrics of the current member. */
     private final Metrics metrics;
+
     private final ClientRole client;
     private final Backend backend;
     private final Backend ownBackend;
@@ -74,6 +79,8 @@ final class AutoRole implements AgentRole {
     private final CountDownLatch stopped = new CountDownLatch(1);
     /** Ids of all members that this process has had. */
     private final Set<Long> ownIds = ConcurrentHashMap.newKeySet();
+
+    private final MissingVote missingVote;
 
     private @Nullable Lease lease;
     private @Nullable AgentOffer offered;
@@ -87,12 +94,20 @@ final class AutoRole implements AgentRole {
     private volatile Consumer<@Nullable String> addressListener = address -> {};
 
     AutoRole(Vertx vertx, AgentConfig config, Metrics metrics) {
+        this(vertx, config, metrics, false);
+    }
+
+    /** @param configuredVoter whether the agent has the flags of a voter, and this role because it has lost its data */
+    AutoRole(Vertx vertx, AgentConfig config, Metrics metrics, boolean configuredVoter) {
         this.vertx = vertx;
         this.config = config;
-        this.metrics = metrics;
+        this.metrics = metrics.scope();
+        this.missingVote = new MissingVote(
+                config.identity().name(), config.cluster().voters().count(), configuredVoter, ownIds);
         this.client = new ClientRole(vertx, config, others(config), ownIds::contains);
-        this.backend = new CurrentBackend(client.backend());
-        this.ownBackend = new CurrentBackend(client.ownBackend());
+        // Above the choice of the member, so that waiting locks and observers continue when it changes.
+        this.backend = new ConcurrencyBackend(vertx, new CurrentBackend(client.backend()));
+        this.ownBackend = new ConcurrencyBackend(vertx, new CurrentBackend(client.ownBackend()));
         this.store = new EtcdClient(vertx, backendAs(config.auth().agent()));
         thread.setDaemon(true);
     }
@@ -175,7 +190,7 @@ final class AutoRole implements AgentRole {
 
     private void run() {
         String reported = "";
-        long waitMs = INTERVAL_MS;
+        long waitMs = 0;
         try {
             while (!stopped.await(waitMs, TimeUnit.MILLISECONDS)) {
                 waitMs = INTERVAL_MS;
@@ -236,6 +251,7 @@ final class AutoRole implements AgentRole {
             await(starting.start());
         } catch (ExecutionException | TimeoutException e) {
             starting.stop();
+            metrics.unregister();
             Throwable cause = e.getCause() == null ? e : e.getCause();
             throw new StartException(String.valueOf(cause.getMessage()), e);
         }
@@ -245,11 +261,13 @@ final class AutoRole implements AgentRole {
     private void leave(VoterRole running) {
         member = null;
         log.warn("the member of this agent was removed from the cluster: continuing as a client");
+        metrics.unregister();
         running.stop();
         setFilesAside();
     }
 
     private void setFilesAside() {
+        missingVote.removed();
         DataDirectory.setAside(config.storage().dataDir());
         log.info(
                 "the files of the removed member are in {}/removed and can be deleted",
@@ -273,6 +291,7 @@ final class AutoRole implements AgentRole {
         }
         List<String> texts = urls.stream().map(HttpUrl::toString).sorted().toList();
         members = await(MemberQuery.send(backendAs(config.auth().agent())));
+        missingVote.reason(members, texts); // notices the old member even if no probe arrives before its removal
         boolean added =
                 members.stream().anyMatch(row -> row.getName().isEmpty() && HttpUrl.same(row.getPeerURLsList(), texts));
         if (added) {
@@ -347,6 +366,31 @@ final class AutoRole implements AgentRole {
     private @Nullable VoterRole voter() {
         VoterRole own = member;
         return own != null && own.isVoter() ? own : null;
+    }
+
+    @Override
+    public boolean holdsStore() {
+        return voter() != null;
+    }
+
+    @Override
+    public Supplier<Future<Void>> voteCheck() {
+        return () -> MemberQuery.send(backendAs(config.auth().agent())).transform((list, failure) -> {
+            String reason = failure == null
+                    ? missingVote.reason(
+                            list,
+                            peerUrls().stream().map(HttpUrl::toString).sorted().toList())
+                    : missingVote.isExpected() ? "cannot read the member list: " + failure.getMessage() : null;
+            return reason == null ? Future.succeededFuture() : Future.failedFuture(reason);
+        });
+    }
+
+    @Override
+    public void transferLeadership() {
+        VoterRole own = member;
+        if (own != null) {
+            own.transferLeadership();
+        }
     }
 
     @Override

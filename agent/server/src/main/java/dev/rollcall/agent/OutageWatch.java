@@ -35,6 +35,9 @@ final class OutageWatch {
         if (failure.equals(EtcdError.USER_EMPTY.text())) {
             return "authentication is enabled: set --agent-user and --agent-password-file";
         }
+        if (failure.endsWith(EtcdError.AUTH_FAILED.text()) || failure.endsWith(EtcdError.INVALID_AUTH_TOKEN.text())) {
+            return "check the password in --agent-password-file, or in --read-password-file if that is set";
+        }
         return failure.equals(EtcdError.PERMISSION_DENIED.text())
                 ? "grant the user of this agent permission to read and write keys from rollcall/ to rollcall0"
                 : role.storeAdvice();

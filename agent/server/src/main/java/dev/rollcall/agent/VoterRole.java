@@ -62,6 +62,7 @@ final class VoterRole implements AgentRole {
     private final Backend withLocks;
     private final AutoCompactor compactor;
     private volatile long leaderSinceNanos = System.nanoTime();
+    private volatile boolean excluded;
 
     /**
      * Recovers the data on disk, which can take minutes.
@@ -204,6 +205,12 @@ final class VoterRole implements AgentRole {
             }
 
             @Override
+            public void excluded() {
+                excluded = true;
+                backend.close();
+            }
+
+            @Override
             public void mustLeave(String reason) {
                 exitRemoved.accept(reason);
             }
@@ -253,7 +260,7 @@ final class VoterRole implements AgentRole {
     /** Whether this member votes. Before, it refuses most calls. */
     boolean isVoter() {
         MemberRow self = member.state().members().get(member.info().memberId());
-        return self != null && self.role().votes();
+        return !excluded && self != null && self.role().votes();
     }
 
     private boolean isLearner() {
@@ -304,6 +311,16 @@ final class VoterRole implements AgentRole {
                 return state.auth();
             }
         };
+    }
+
+    @Override
+    public boolean holdsStore() {
+        return true;
+    }
+
+    @Override
+    public void transferLeadership() {
+        member.transferLeadership();
     }
 
     @Override

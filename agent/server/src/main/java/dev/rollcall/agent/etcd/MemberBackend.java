@@ -43,7 +43,10 @@ import dev.rollcall.storage.api.RangeRequest;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -61,7 +64,14 @@ public final class MemberBackend implements Backend, AutoCloseable {
 
     private static final long HASH_WAIT_MS = 60_000;
 
-    private record EventLoopState(WatchHub watches, LeaderMonitor leaderLoss) {}
+    private record EventLoopState(
+            Context context, WatchHub watches, LeaderMonitor leaderLoss, Set<ServedStream> streams) {
+        /** Ends all streams with an error after which clients open them again. Any thread. */
+        void endStreams() {
+            context.runOnContext(
+                    nothing -> List.copyOf(streams).forEach(stream -> stream.end(EtcdError.STOPPED.exception())));
+        }
+    }
 
     private final Vertx vertx;
     private final MemberComponents parts;
@@ -248,6 +258,10 @@ public final class MemberBackend implements Backend, AutoCloseable {
         if (context.requireLeader()) {
             loop.leaderLoss().add(stream);
         }
+        stream.trackIn(loop.streams());
+        if (closed) { // since the check of the caller, when the state of this event loop may not have existed
+            loop.endStreams();
+        }
         return stream;
     }
 
@@ -284,13 +298,15 @@ public final class MemberBackend implements Backend, AutoCloseable {
         return loops.computeIfAbsent(
                 Thread.currentThread(),
                 thread -> new EventLoopState(
+                        context,
                         new WatchHub(
                                 vertx,
                                 context,
                                 () -> parts.store().kv(),
                                 readWorkers,
                                 limits.watch().stepRevisions()),
-                        new LeaderMonitor(vertx, parts.info(), limits.leaderlessMs())));
+                        new LeaderMonitor(vertx, parts.info(), limits.leaderlessMs()),
+                        new HashSet<>()));
     }
 
     /** Open streams and their memory. */
@@ -320,10 +336,11 @@ public final class MemberBackend implements Backend, AutoCloseable {
         return readWorkers.responseBytes();
     }
 
-    /** Refuses further calls. Open streams remain until their connections close. */
+    /** Refuses further calls and ends all streams. Any thread; may be called again. */
     @Override
     public void close() {
         closed = true;
         unsubscribe.run();
+        loops.values().forEach(EventLoopState::endStreams);
     }
 }

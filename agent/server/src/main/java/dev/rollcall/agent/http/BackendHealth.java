@@ -35,32 +35,45 @@ public final class BackendHealth implements HealthSource {
 
     private static final byte[] SERIALIZABLE = request(true);
 
+    /** The state of the agent that depends on its role. The defaults are those of a client agent. Any thread. */
+    public interface Role {
+        /** Whether the agent serves calls from its own store at this time. */
+        default boolean holdsStore() {
+            return false;
+        }
+
+        /** Progress of a snapshot that is being received, as text; null if there is none. */
+        default @Nullable String arriving() {
+            return null;
+        }
+
+        /** As {@link HealthSource#voteCheck}. */
+        default @Nullable Supplier<Future<Void>> voteCheck() {
+            return null;
+        }
+    }
+
     private final Backend backend;
-    private final boolean holdsStore;
+    private final Role role;
     private final long timeoutMs;
     private final Supplier<@Nullable String> starting;
-    private final Supplier<@Nullable String> incomingSnapshot;
     private final Supplier<@Nullable String> checkProblem;
 
     /**
-     * @param holdsStore whether the backend is this agent's own store
      * @param timeout timeout of each call
      * @param starting supplies {@link #starting}
-     * @param incomingSnapshot supplies {@link #incomingSnapshot}
      * @param checkProblem supplies {@link #checkProblem}
      */
     public BackendHealth(
             Backend backend,
-            boolean holdsStore,
+            Role role,
             Duration timeout,
             Supplier<@Nullable String> starting,
-            Supplier<@Nullable String> incomingSnapshot,
             Supplier<@Nullable String> checkProblem) {
         this.backend = backend;
-        this.holdsStore = holdsStore;
+        this.role = role;
         this.timeoutMs = timeout.toMillis();
         this.starting = starting;
-        this.incomingSnapshot = incomingSnapshot;
         this.checkProblem = checkProblem;
     }
 
@@ -71,7 +84,7 @@ public final class BackendHealth implements HealthSource {
 
     @Override
     public @Nullable String incomingSnapshot() {
-        return incomingSnapshot.get();
+        return role.arriving();
     }
 
     @Override
@@ -81,14 +94,19 @@ public final class BackendHealth implements HealthSource {
 
     @Override
     public boolean holdsStore() {
-        return holdsStore;
+        return role.holdsStore();
+    }
+
+    @Override
+    public @Nullable Supplier<Future<Void>> voteCheck() {
+        return role.voteCheck();
     }
 
     @Override
     public Future<Void> read(boolean linearizable) {
         // Require a leader, because without one a linearizable read would only fail after its deadline.
         Future<byte[]> response =
-                call(EtcdMethod.RANGE, linearizable ? LINEARIZABLE : SERIALIZABLE, linearizable && holdsStore);
+                call(EtcdMethod.RANGE, linearizable ? LINEARIZABLE : SERIALIZABLE, linearizable && holdsStore());
         return response.transform((read, failure) ->
                 failure == null || isAuthError(failure) ? Future.succeededFuture() : Future.failedFuture(failure));
     }

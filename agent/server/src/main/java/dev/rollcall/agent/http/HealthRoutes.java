@@ -42,8 +42,8 @@ final class HealthRoutes {
     static void mount(Router router, HealthSource source, Metrics metrics) {
         HealthRoutes routes = new HealthRoutes(source, metrics);
         router.route("/health").handler(AllowedMethods.only("GET", routes::health));
-        routes.mountProbe(router, "livez", routes.livez());
-        routes.mountProbe(router, "readyz", routes.readyz());
+        routes.mountProbe(router, "livez", routes::livez);
+        routes.mountProbe(router, "readyz", routes::readyz);
     }
 
     private List<Check> livez() {
@@ -52,13 +52,14 @@ final class HealthRoutes {
 
     private List<Check> readyz() {
         Check linearizable = new Check("linearizable_read", () -> source.read(true));
+        Supplier<Future<Void>> vote = source.voteCheck();
         return source.holdsStore()
                 ? List.of(
                         new Check("data_corruption", this::notCorrupt),
                         new Check("serializable_read", () -> source.read(false)),
                         linearizable,
                         new Check("non_learner", this::notLearner))
-                : List.of(linearizable);
+                : vote == null ? List.of(linearizable) : List.of(linearizable, new Check("vote", vote));
     }
 
     private Future<Void> notCorrupt() {
@@ -122,21 +123,26 @@ final class HealthRoutes {
         return source.read(linearizable).recover(failure -> Future.failedFuture("RANGE ERROR:" + reason(failure)));
     }
 
-    private void mountProbe(Router router, String type, List<Check> checks) {
+    /** @param checks supplies those of the current role */
+    private void mountProbe(Router router, String type, Supplier<List<Check>> checks) {
         router.route("/" + type).handler(AllowedMethods.only("GET", context -> {
             List<String> excluded = context.queryParam("exclude");
             probe(
                     context,
                     type,
-                    checks.stream()
+                    checks.get().stream()
                             .filter(check -> !excluded.contains(check.name()))
                             .toList());
         }));
-        for (Check check : checks) {
-            lastResult(type, check);
-            router.route("/" + type + "/" + check.name())
-                    .handler(AllowedMethods.only("GET", context -> probe(context, type, List.of(check))));
-        }
+        checks.get().forEach(check -> lastResult(type, check));
+        router.route("/" + type + "/:check")
+                .handler(request -> checks.get().stream()
+                        .filter(check -> check.name().equals(request.pathParam("check")))
+                        .findFirst()
+                        .ifPresentOrElse(
+                                check -> AllowedMethods.only("GET", context -> probe(context, type, List.of(check)))
+                                        .handle(request),
+                                request::next));
     }
 
     private void probe(RoutingContext context, String type, List<Check> checks) {

@@ -2,6 +2,7 @@ package dev.rollcall.agent.http;
 
 import io.vertx.core.Future;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface HealthSource {
     /**
-     * Whether this agent has its own store. The health of an agent without one is that of its connection to a member.
+     * Whether this agent has its own store at this time. The health of an agent without one is that of its connection to a member.
      */
     boolean holdsStore();
 
@@ -29,6 +30,14 @@ public interface HealthSource {
 
     /** Returns why this agent cannot run the health checks of its services, as text for operators; null if it can. */
     default @Nullable String checkProblem() {
+        return null;
+    }
+
+    /**
+     * Returns a check that fails while the cluster needs the vote of this agent and does not have it; null if the role of the
+     * agent never changes.
+     */
+    default @Nullable Supplier<Future<Void>> voteCheck() {
         return null;
     }
 

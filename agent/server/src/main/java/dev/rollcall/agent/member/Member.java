@@ -2,6 +2,7 @@ package dev.rollcall.agent.member;
 
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.HeapShares;
+import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.member.api.LeaderMover;
 import dev.rollcall.agent.member.api.LeaseClock;
 import dev.rollcall.agent.member.api.MemberEvents;
@@ -61,6 +62,7 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -135,7 +137,7 @@ public final class Member {
         this.leases = new LeaderLeases(state.lessor(), this::expire);
         this.address = new MemberAddress(config, state.members(), self, files.addresses());
         this.table = new LocalMemberTable(files, address, this::reads);
-        this.removal = new MemberRemoval(vertx, "member " + Long.toHexString(self), files.log(), events::mustLeave);
+        this.removal = new MemberRemoval(vertx, "member " + Long.toHexString(self), files.log(), events);
         this.snapshots = new SqliteSnapshots(
                 files.directory(),
                 files.log(),
@@ -159,7 +161,7 @@ public final class Member {
                 vertx,
                 new PeerIdentity(
                         files.identity().clusterId(), self, files.directory().directoryId()),
-                new PeerTls(config.tls().peers(), config.tls().peerAddresses()),
+                new PeerTls(config.tls().peers(), config.tls().peerAddresses(), this::knownPeerUrls),
                 bindings(files.log()),
                 table,
                 new PeerInbox(consensus, this::proposals, this::leaseRouter, () -> removal, events));
@@ -195,6 +197,14 @@ public final class Member {
                                 files::file,
                                 consensus::driver,
                                 snapshots::retainedLogIndex)));
+    }
+
+    /** Includes those of the flags: a member that was removed asks for the cluster's state before it rejoins. */
+    private Stream<HttpUrl> knownPeerUrls() {
+        return Stream.concat(
+                        table.peerUrls().values().stream(),
+                        config.cluster().bootstrap().initialCluster().values().stream())
+                .flatMap(List::stream);
     }
 
     private LinearizableReads reads() {
@@ -439,7 +449,8 @@ public final class Member {
         files.close();
     }
 
-    private void transferLeadership() {
+    /** Makes another voter the leader if this member is. Blocks for at most an election timeout. */
+    public void transferLeadership() {
         SoftState now = info.soft();
         if (now.role() != Role.LEADER
                 || files.state().members().membership().voters().size() < 2) {

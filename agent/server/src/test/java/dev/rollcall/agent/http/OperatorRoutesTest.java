@@ -70,15 +70,24 @@ class OperatorRoutesTest {
                         new OperatorRoutes.Parts(
                                 config,
                                 new BackendHealth(
-                                        backend,
-                                        holdsStore,
-                                        timeout,
-                                        () -> starting,
-                                        () -> incomingSnapshot,
-                                        () -> checkProblem),
+                                        backend, role(holdsStore), timeout, () -> starting, () -> checkProblem),
                                 metrics,
                                 backend,
                                 this::status)));
+    }
+
+    private BackendHealth.Role role(boolean holdsStore) {
+        return new BackendHealth.Role() {
+            @Override
+            public boolean holdsStore() {
+                return holdsStore;
+            }
+
+            @Override
+            public @Nullable String arriving() {
+                return incomingSnapshot;
+            }
+        };
     }
 
     private static AgentConfig load(String... args) throws ConfigException {

@@ -3,15 +3,23 @@ package dev.rollcall.agent.etcd.common;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.storage.api.EtcdException;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A stream served by this member. It ends once: the client cancels it, or the member ends it. Used on its event loop. */
 public abstract class ServedStream implements StreamCall {
     protected final StreamSink sink;
     private boolean ended;
+    private @Nullable Set<ServedStream> openStreams;
 
     protected ServedStream(StreamSink sink) {
         this.sink = sink;
+    }
+
+    /** Keeps this stream in the set until it ends. */
+    public final void trackIn(Set<ServedStream> open) {
+        openStreams = open;
+        open.add(this);
     }
 
     /** Releases the resources of the stream. Called once, when it has ended. */
@@ -21,6 +29,9 @@ public abstract class ServedStream implements StreamCall {
     public final void cancel() {
         if (!ended) {
             ended = true;
+            if (openStreams != null) {
+                openStreams.remove(this);
+            }
             release();
         }
     }

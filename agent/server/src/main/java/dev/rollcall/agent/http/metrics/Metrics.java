@@ -1,6 +1,7 @@
 package dev.rollcall.agent.http.metrics;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -33,11 +34,35 @@ public final class Metrics {
         }
     }
 
-    private final Map<String, Family> families = new ConcurrentSkipListMap<>();
-    private final JvmMetrics jvm = new JvmMetrics();
+    private final Map<String, Family> families;
+    private final JvmMetrics jvm;
+    /** Each removes one series that was registered with a function. */
+    private final List<Runnable> removals = Collections.synchronizedList(new ArrayList<>());
 
     public Metrics() {
+        this(new ConcurrentSkipListMap<>(), new JvmMetrics());
         ProcessMetrics.bind(this);
+    }
+
+    private Metrics(Map<String, Family> families, JvmMetrics jvm) {
+        this.families = families;
+        this.jvm = jvm;
+    }
+
+    /** Returns the same registry for a component that may end before the process, see {@link #unregister}. */
+    public Metrics scope() {
+        return new Metrics(families, jvm);
+    }
+
+    /** Removes the series that were registered with a function through this object, so that they release their component. */
+    public void unregister() {
+        removals.forEach(Runnable::run);
+        removals.clear();
+    }
+
+    private void register(Map<String, Object> family, String key, Object function) {
+        family.put(key, function);
+        removals.add(() -> family.remove(key, function));
     }
 
     /**
@@ -90,12 +115,12 @@ public final class Metrics {
 
     /** Registers a gauge whose value is read on each scrape. The supplier must be fast and thread-safe. */
     public void gauge(String name, String help, DoubleSupplier value, String... labels) {
-        family(name, help, "gauge").put(labels(labels), value);
+        register(family(name, help, "gauge"), labels(labels), value);
     }
 
     /** Registers a counter whose value is read on each scrape. */
     public void functionCounter(String name, String help, DoubleSupplier value, String... labels) {
-        family(name, help, "counter").put(labels(labels), value);
+        register(family(name, help, "counter"), labels(labels), value);
     }
 
     /**
@@ -112,7 +137,7 @@ public final class Metrics {
             String label,
             Supplier<Map<String, Double>> values,
             String... labels) {
-        family(name, help, type).put(label, new DynamicSeries(label, values, List.of(labels)));
+        register(family(name, help, type), label, new DynamicSeries(label, values, List.of(labels)));
     }
 
     private record DynamicSeries(String label, Supplier<Map<String, Double>> values, List<String> labels) {

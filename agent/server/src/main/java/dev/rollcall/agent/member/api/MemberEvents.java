@@ -49,6 +49,9 @@ public interface MemberEvents {
     /** The leader changed, or is unknown now. */
     void leaderChanged(SoftState now);
 
+    /** This member receives no more entries, because it was removed or replaced. {@link #mustLeave} follows. */
+    default void excluded() {}
+
     /**
      * This member was removed from its cluster or replaced: the process must end.
      *

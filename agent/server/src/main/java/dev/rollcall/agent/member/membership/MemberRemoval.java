@@ -1,9 +1,9 @@
 package dev.rollcall.agent.member.membership;
 
+import dev.rollcall.agent.member.api.MemberEvents;
 import dev.rollcall.storage.sqlite.SqliteLog;
 import io.vertx.core.Vertx;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 
 /**
  * Stops a member that was removed from its cluster or replaced. The removal is recorded in the data directory, so that
@@ -19,18 +19,15 @@ public final class MemberRemoval {
     private final Vertx vertx;
     private final String name;
     private final SqliteLog log;
-    private final Consumer<String> leave;
+    private final MemberEvents events;
     private final AtomicBoolean stopping = new AtomicBoolean();
 
-    /**
-     * @param name name of this member in messages
-     * @param leave ends the process; the argument is one line for the operator
-     */
-    public MemberRemoval(Vertx vertx, String name, SqliteLog log, Consumer<String> leave) {
+    /** @param name name of this member in messages */
+    public MemberRemoval(Vertx vertx, String name, SqliteLog log, MemberEvents events) {
         this.vertx = vertx;
         this.name = name;
         this.log = log;
-        this.leave = leave;
+        this.events = events;
     }
 
     /** Error message for the data directory of a removed member. */
@@ -47,13 +44,14 @@ public final class MemberRemoval {
      */
     public void removed(String how) {
         if (stopping.compareAndSet(false, true)) {
+            events.excluded();
             vertx.setTimer(
                     EXIT_DELAY_MS,
                     id -> vertx.executeBlocking(() -> {
                                 log.markRemoved();
                                 return true;
                             })
-                            .onComplete(done -> leave.accept(removedText(name) + " (" + how + ")")));
+                            .onComplete(done -> events.mustLeave(removedText(name) + " (" + how + ")")));
         }
     }
 
@@ -63,7 +61,8 @@ public final class MemberRemoval {
      */
     public void replaced(String why) {
         if (stopping.compareAndSet(false, true)) {
-            leave.accept("the cluster knows this member with another data directory: " + why);
+            events.excluded();
+            events.mustLeave("the cluster knows this member with another data directory: " + why);
         }
     }
 }

@@ -545,4 +545,15 @@ class WatchStreamTest {
         assertError(EtcdError.NO_LEADER, requiring.error());
         assertFalse(sink.ended.isDone());
     }
+
+    @Test
+    void closedMemberEndsAllStreams() {
+        create(watch("k"));
+        TestSink renewals = new TestSink();
+        local.open(EtcdMethod.LEASE_KEEP_ALIVE, CallContext.INTERNAL, renewals);
+        local.backend.close();
+        assertError(EtcdError.STOPPED, sink.error());
+        assertError(EtcdError.STOPPED, renewals.error());
+        assertEquals(0, local.backend.openStreams().watchers());
+    }
 }
