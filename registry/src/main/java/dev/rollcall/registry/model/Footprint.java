@@ -12,7 +12,7 @@ import org.apiguardian.api.API;
 public final class Footprint {
     private static final int STRING_BYTES = 44;
     /** An instance with its details and its place in a table. */
-    private static final int INSTANCE_BYTES = 280;
+    private static final int INSTANCE_BYTES = 400;
     /** An entry of a map, the summary of a check, or a tag's entry in an index. */
     private static final int ENTRY_BYTES = 48;
     /** A registration with its lease and its last record, or a running check with a short output. */

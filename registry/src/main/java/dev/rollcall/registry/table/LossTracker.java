@@ -61,6 +61,13 @@ final class LossTracker {
         }
     }
 
+    /** The record of an instance is replaced or deleted; precedes {@link #written} and {@link #deleted}. */
+    void changing(@Nullable Instance before) {
+        if (before != null) {
+            protection.unregistered(before);
+        }
+    }
+
     /** Handles a key below the prefix of instance records that has no instance id. */
     void otherKeyWritten(String key) {
         protection.confirmed(key.substring(InstanceRecord.INSTANCES.length()));

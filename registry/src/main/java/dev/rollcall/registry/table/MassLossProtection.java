@@ -7,6 +7,7 @@ import dev.rollcall.registry.table.ServiceLosses.Loss;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -36,8 +37,10 @@ final class MassLossProtection {
 
     private final int maxLosses;
     private final Map<String, ServiceLosses> services = new HashMap<>();
-    /** Suspects by {@code host:port}. */
-    private final Map<String, Set<Loss>> suspectsByAddress = new HashMap<>();
+    /** The losses that are or can become suspects, by {@code host:port}. */
+    private final Map<String, Set<Loss>> lossesByAddress = new HashMap<>();
+
+    private final StoredAddresses stored = new StoredAddresses();
 
     private final Set<String> changed = new HashSet<>();
     private List<Instance> added = new ArrayList<>();
@@ -106,9 +109,18 @@ final class MassLossProtection {
             return;
         }
         ServiceLosses lost = services.computeIfAbsent(instance.service(), ServiceLosses::new);
-        if (lost.byId.putIfAbsent(instance.id(), new Loss(instance, nowMs)) == null) {
+        Loss loss = new Loss(instance, nowMs);
+        if (lost.byId.putIfAbsent(instance.id(), loss) == null) {
             losses++;
-            bytes += instance.heapBytes();
+            bytes += loss.bytes;
+            Set<Loss> neighbours = lossesByAddress.computeIfAbsent(address(instance), ignored -> new LinkedHashSet<>());
+            List<Instance> remaining = stored.at(address(instance));
+            neighbours.forEach(other -> loss.noteSharing(other.instance));
+            remaining.forEach(loss::noteSharing);
+            neighbours.add(loss);
+            if (remaining.stream().anyMatch(loss::isDisplacedBy)) {
+                displace(loss, nowMs);
+            }
         }
     }
 
@@ -125,32 +137,40 @@ final class MassLossProtection {
         }
         lost.endpoints = endpoints;
         for (Loss loss : lost.byId.values()) {
-            if (!loss.suspect) {
+            if (!loss.suspect && !loss.displaced) {
                 loss.instance = suspect(loss.instance);
                 loss.suspect = true;
                 loss.untilMs = nowMs + SUSPECT_MS;
                 lost.suspectAdded(nowMs);
-                suspectsByAddress
-                        .computeIfAbsent(address(loss.instance), ignored -> new HashSet<>())
-                        .add(loss);
                 added.add(loss.instance);
                 changed.add(service);
             }
         }
     }
 
+    /** The record of an instance was replaced or deleted. */
+    void unregistered(Instance instance) {
+        stored.remove(instance);
+    }
+
+    /** All records are replaced by those of a list. */
+    void allUnregistered() {
+        stored.clear();
+    }
+
     /** A record was written. It replaces the suspect with its id, and suspects at its address. */
     void registered(Instance instance, long nowMs) {
+        if (maxLosses > 0) {
+            stored.add(instance);
+        }
         if (services.isEmpty()) {
             return;
         }
-        for (Loss other : List.copyOf(suspectsByAddress.getOrDefault(address(instance), Set.of()))) {
-            boolean sameService = other.instance.service().equals(instance.service());
-            // An agent can register one port for several services, and writes their records one after the other.
-            boolean sameAgent =
-                    other.instance.agent().id().equals(instance.agent().id());
-            if (sameService ? !other.instance.id().equals(instance.id()) : !sameAgent) {
-                remove(other, false);
+        for (Loss other : List.copyOf(lossesByAddress.getOrDefault(address(instance), Set.of()))) {
+            if (other.isDisplacedBy(instance)) {
+                displace(other, nowMs);
+            } else {
+                other.shorten(nowMs);
             }
         }
         ServiceLosses lost = services.get(instance.service());
@@ -168,10 +188,17 @@ final class MassLossProtection {
             } else {
                 // The agent is back. Within a moment it writes its other instances, unless their ids have changed, and
                 // the result of the first check.
-                loss.untilMs = Math.min(loss.untilMs, nowMs + ServiceLosses.windowMs(loss.instance));
+                loss.shorten(nowMs);
             }
         }
         returned.forEach(loss -> remove(loss, true));
+    }
+
+    /** The loss still counts for its service, so that the order of events does not change which others are suspects. */
+    private void displace(Loss loss, long nowMs) {
+        loss.displaced = true;
+        loss.shorten(nowMs);
+        withdraw(loss, false);
     }
 
     /** A suspect was probed. An inconclusive outcome changes nothing. */
@@ -225,7 +252,7 @@ final class MassLossProtection {
     private @Nullable Loss lossOf(Instance suspect) {
         ServiceLosses lost = services.get(suspect.service());
         Loss loss = lost == null ? null : lost.byId.get(suspect.id());
-        return loss != null && loss.instance == suspect ? loss : null;
+        return loss != null && loss.suspect && loss.instance == suspect ? loss : null;
     }
 
     /** @param returned whether the instance is in the store again */
@@ -237,17 +264,23 @@ final class MassLossProtection {
         }
         losses--;
         bytes -= loss.bytes;
-        if (loss.suspect) {
-            changed.add(service);
-            lost.suspectRemoved(returned);
-            String address = address(loss.instance);
-            Set<Loss> sharing = suspectsByAddress.get(address);
-            if (sharing != null && sharing.remove(loss) && sharing.isEmpty()) {
-                suspectsByAddress.remove(address);
-            }
-        }
+        withdraw(loss, returned);
         if (lost.byId.isEmpty()) {
             services.remove(service);
+        }
+    }
+
+    /** Takes a loss out of the lists, or prevents that it gets there. */
+    private void withdraw(Loss loss, boolean returned) {
+        lossesByAddress.computeIfPresent(address(loss.instance), (address, sharing) -> {
+            sharing.remove(loss);
+            return sharing.isEmpty() ? null : sharing;
+        });
+        ServiceLosses lost = services.get(loss.instance.service());
+        if (loss.suspect && lost != null) {
+            loss.suspect = false;
+            changed.add(loss.instance.service());
+            lost.suspectRemoved(returned);
         }
     }
 

@@ -1,8 +1,10 @@
 package dev.rollcall.registry.table;
 
 import dev.rollcall.registry.model.Instance;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,15 +35,45 @@ final class ServiceLosses {
         final long bytes;
         Instance instance;
         boolean suspect;
+        /** Whether another instance has its address, so that it is only counted. */
+        boolean displaced;
         /** When the loss is forgotten, and a suspect removed. */
         long untilMs;
         /** Consecutive failed probes. */
         int failures;
 
+        /** Other services that the same agent had registered at the same address. */
+        private Set<String> sharing = Set.of();
+
         Loss(Instance instance, long nowMs) {
             this.bytes = instance.heapBytes();
             this.instance = instance;
             this.untilMs = nowMs + windowMs(instance);
+        }
+
+        /** Takes note of an instance that was at the same address at the time of the loss. */
+        void noteSharing(Instance other) {
+            if (other.agent().equals(instance.agent()) && !other.service().equals(instance.service())) {
+                sharing = sharing.isEmpty() ? new HashSet<>() : sharing;
+                sharing.add(other.service());
+            }
+        }
+
+        /**
+         * Whether a stored instance at the same address shows that this one is gone. An agent can register one port for
+         * several services, whose records vanish and return one after the other.
+         */
+        boolean isDisplacedBy(Instance stored) {
+            if (stored.service().equals(instance.service())) {
+                return !stored.id().equals(instance.id());
+            }
+            return !sharing.contains(stored.service())
+                    || !stored.agent().id().equals(instance.agent().id());
+        }
+
+        /** Keeps the loss no longer than a new one. */
+        void shorten(long nowMs) {
+            untilMs = Math.min(untilMs, nowMs + windowMs(instance));
         }
     }
 

@@ -221,6 +221,7 @@ final class TableModel {
     /** Compares a list with the current content. */
     private void trackLosses(Load load, boolean wasConfirmed) {
         Map<String, SortedMap<String, Instance>> listed = load.listed;
+        protection.allUnregistered();
         for (ServiceView view : views.values()) {
             SortedMap<String, Instance> now = listed.getOrDefault(view.name(), Collections.emptySortedMap());
             boolean gone = wasConfirmed && !space.omissions().concern(view.name());
@@ -290,6 +291,7 @@ final class TableModel {
         Pair pair = change.pair();
         SortedMap<String, Instance> instances = touched.computeIfAbsent(name.service(), this::storedInstances);
         Instance last = instances.remove(name.id());
+        losses.changing(last);
         if (last != null) {
             space.remove(last);
         } else if (change.deleted() || pair.createRevision() != pair.modRevision()) {
@@ -304,11 +306,13 @@ final class TableModel {
         losses.written(pair, instance);
         boolean added = space.add(instance, storedLimit(), displaced -> {
             touched.computeIfAbsent(displaced.service(), this::storedInstances).remove(displaced.id());
+            losses.changing(displaced);
             removed(displaced, false);
         });
         if (added) {
             instances.put(name.id(), instance);
         } else {
+            losses.changing(instance);
             removed(instance, false);
         }
     }

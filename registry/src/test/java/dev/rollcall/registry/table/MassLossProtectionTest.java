@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.fixture.Records;
+import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue.Change;
@@ -17,6 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Scenarios of lost instances: each step writes to the store, and the table shows the result. */
 class MassLossProtectionTest {
@@ -218,6 +221,82 @@ class MassLossProtectionTest {
         assertEquals("a=suspect c=suspect", table());
     }
 
+    /** Letters are the losses of the instances, and "+" is the registration of another service at the address of a. */
+    @ParameterizedTest
+    @ValueSource(strings = {"+abc", "a+bc", "ab+c", "abc+", "b+ac", "bc+a", "+cba"})
+    void takenAddressIsNotListedInAnyOrderOfEvents(String events) {
+        register("a", "b", "c");
+        for (String event : events.split("(?<=.)(?=.)", -1)) {
+            if (event.equals("+")) {
+                writeOther("billing", "a", "agent-p");
+            } else {
+                lose(event);
+            }
+        }
+        assertEquals("b=suspect c=suspect", table());
+    }
+
+    @Test
+    void takenAddressIsNotListedAfterALostWatch() {
+        register("a", "b", "c");
+        writeOther("billing", "a", "agent-p");
+        List.of("a", "b", "c").forEach(id -> store.remove(key(id)));
+        revision++;
+        list(true);
+        assertEquals("b=suspect c=suspect", table());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void agentWithAReusedNameTakesAnAddress(boolean beforeTheLoss) {
+        register("a", "b", "c");
+        Instance billing = Instance.builder("billing", "p", new AgentIdentity("agent-a", 2))
+                .address(address("a"), 8080)
+                .build();
+        Runnable write = () -> put(new Pair(Records.key("billing", "p"), Records.value(billing), 1, ++revision, LEASE));
+        if (beforeTheLoss) {
+            write.run();
+        }
+        lose("a", "b", "c");
+        if (!beforeTheLoss) {
+            write.run();
+        }
+        assertEquals("b=suspect c=suspect", table());
+    }
+
+    @Test
+    void returningAgentHasAnotherServiceAtTheAddress() {
+        register("a", "b", "c");
+        lose("a", "b", "c");
+        writeOther("billing", "a", "agent-a");
+        assertEquals("b=suspect c=suspect", table());
+    }
+
+    @Test
+    void addressThatWasLeftAgainIsFree() {
+        register("a", "b", "c");
+        writeOther("billing", "a", "agent-p");
+        writeOther("billing", "z", "agent-p");
+        lose("a", "b", "c");
+        assertEquals("a=suspect b=suspect c=suspect", table());
+    }
+
+    @Test
+    void servicesOfOneAgentShareAPort() {
+        register("a", "b", "c");
+        writeOther("admin", "a", "agent-a");
+        lose("a", "b", "c");
+        assertEquals("a=suspect b=suspect c=suspect", table());
+        store.remove(Records.key("admin", "p"));
+        model.apply(++revision, List.of(new Change(new Pair(Records.key("admin", "p"), "", 0, revision, 0), true)));
+        pass(60 * SECOND);
+        writeOther("admin", "a", "agent-a");
+        assertEquals("a=suspect b=suspect c=suspect", table());
+        // The agent is back, and has not written the other record.
+        pass(10 * SECOND);
+        assertEquals("b=suspect c=suspect", table());
+    }
+
     @Test
     void refusedConnectionRemovesSuspectAtOnceAndTimeoutsAfterThree() {
         register("a", "b", "c", "d");
@@ -381,6 +460,12 @@ class MassLossProtectionTest {
     private void write(String id, String agent, String address, Status status) {
         revision++;
         put(pair(id, agent, address, status));
+    }
+
+    /** Writes an instance of another service at the address of an instance. */
+    private void writeOther(String service, String addressOf, String agent) {
+        Instance other = Records.instance(service, "p", address(addressOf), 8080, Status.PASSING, 10, agent);
+        put(new Pair(Records.key(service, "p"), Records.value(other), 1, ++revision, LEASE));
     }
 
     private void put(Pair pair) {
