@@ -5,6 +5,7 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.table.ServiceLosses.Loss;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -114,7 +115,7 @@ final class MassLossProtection {
             losses++;
             bytes += loss.bytes;
             Set<Loss> neighbours = lossesByAddress.computeIfAbsent(address(instance), ignored -> new LinkedHashSet<>());
-            List<Instance> remaining = stored.at(address(instance));
+            Collection<Instance> remaining = stored.at(address(instance));
             neighbours.forEach(other -> loss.noteSharing(other.instance));
             remaining.forEach(loss::noteSharing);
             neighbours.add(loss);

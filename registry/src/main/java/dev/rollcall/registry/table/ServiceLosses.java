@@ -32,6 +32,9 @@ final class ServiceLosses {
 
     /** An instance whose record vanished: first only counted, then possibly a suspect. */
     static final class Loss {
+        /** Each loss at an address notes the others, so that their memory would grow with the square. */
+        private static final int MAX_SHARING = 32;
+
         final long bytes;
         Instance instance;
         boolean suspect;
@@ -53,7 +56,9 @@ final class ServiceLosses {
 
         /** Takes note of an instance that was at the same address at the time of the loss. */
         void noteSharing(Instance other) {
-            if (other.agent().equals(instance.agent()) && !other.service().equals(instance.service())) {
+            if (sharing.size() < MAX_SHARING
+                    && other.agent().equals(instance.agent())
+                    && !other.service().equals(instance.service())) {
                 sharing = sharing.isEmpty() ? new HashSet<>() : sharing;
                 sharing.add(other.service());
             }

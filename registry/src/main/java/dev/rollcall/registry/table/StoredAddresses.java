@@ -1,36 +1,48 @@
 package dev.rollcall.registry.table;
 
 import dev.rollcall.registry.model.Instance;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
+import java.util.TreeSet;
 
 /** The stored instances of all services by {@code host:port}. Confined to one thread. */
 final class StoredAddresses {
-    /** Nearly every list has one element, for which an immutable list is the smallest. */
-    private final Map<String, List<Instance>> instances = new HashMap<>();
+    private static final Comparator<Instance> BY_KEY =
+            Comparator.comparing(Instance::service).thenComparing(Instance::id);
 
-    List<Instance> at(String hostPort) {
+    /** Nearly every address has one instance, for which an immutable list is the smallest. Several are in a sorted set. */
+    private final Map<String, Collection<Instance>> instances = new HashMap<>();
+
+    Collection<Instance> at(String hostPort) {
         return instances.getOrDefault(hostPort, List.of());
     }
 
     void add(Instance instance) {
-        instances.merge(
-                instance.hostPort(),
-                List.of(instance),
-                (before, added) ->
-                        Stream.concat(before.stream(), added.stream()).toList());
+        instances.merge(instance.hostPort(), List.of(instance), (before, added) -> {
+            Collection<Instance> all = changeable(before);
+            all.addAll(added);
+            return all;
+        });
     }
 
     void remove(Instance instance) {
         instances.computeIfPresent(instance.hostPort(), (address, before) -> {
-            List<Instance> others = before.stream()
-                    .filter(other -> !other.id().equals(instance.id())
-                            || !other.service().equals(instance.service()))
-                    .toList();
+            Collection<Instance> others = changeable(before);
+            others.remove(instance);
             return others.isEmpty() ? null : others;
         });
+    }
+
+    private static Collection<Instance> changeable(Collection<Instance> some) {
+        if (some instanceof TreeSet) {
+            return some;
+        }
+        Collection<Instance> set = new TreeSet<>(BY_KEY);
+        set.addAll(some);
+        return set;
     }
 
     void clear() {
