@@ -33,6 +33,7 @@ can_start() {
     done
     JAVA_TOOL_OPTIONS='' JDK_JAVA_OPTIONS='' _JAVA_OPTIONS='' "$java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx128m \
         -Drollcall.checkOnly=true -jar "$home/rollcall.jar" "$@" </dev/null >/dev/null 2>&1
+    [ $? = 3 ] # Main.VALID
 }
 
 # create_archive KIND: starts an agent, which exits as soon as it is ready, and archives the classes that it has loaded.

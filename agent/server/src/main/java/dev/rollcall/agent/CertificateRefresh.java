@@ -15,12 +15,6 @@ final class CertificateRefresh {
     private final List<TlsCredentials> all;
     private final List<WatchedFile<?>> files;
 
-    CertificateRefresh(Vertx vertx, List<TlsCredentials> all) {
-        this.vertx = vertx;
-        this.all = all;
-        this.files = List.of();
-    }
-
     CertificateRefresh(Vertx vertx, AgentConfig config) {
         this.vertx = vertx;
         this.all = config.tls().all();

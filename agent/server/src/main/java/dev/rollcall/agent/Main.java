@@ -30,6 +30,9 @@ public final class Main {
     /** Set by the launcher, which checks the flags before it spends time on an archive. */
     private static final String CHECK_ONLY = "rollcall.checkOnly";
 
+    /** Exit code of that check if an agent would start. */
+    private static final int VALID = 3;
+
     private static final String NETTY_JFR = "io.netty.jfr.enabled";
 
     /** Clients could otherwise make a server repeat the expensive part of the handshake on one connection of TLS 1.2. */
@@ -49,7 +52,7 @@ public final class Main {
 
     public static void main(String[] args) {
         UnsafeWarning.suppress();
-        ToIntFunction<AgentConfig> agent = Boolean.getBoolean(CHECK_ONLY) ? config -> 0 : Main::runAgent;
+        ToIntFunction<AgentConfig> agent = Boolean.getBoolean(CHECK_ONLY) ? config -> VALID : Main::runAgent;
         int exit = new Main(System.getenv(), System.out, System.err, agent).run(List.of(args));
         System.out.flush();
         System.exit(exit);

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests authentication of an agent in its own process. */
 class AuthIT {
-    private static final String ROOT_PASSWORD = "secret-of-root-7301";
-    private static final String AGENT_PASSWORD = "secret-of-agent-4512";
+    static final String ROOT_PASSWORD = "secret-of-root-7301";
+    static final String AGENT_PASSWORD = "secret-of-agent-4512";
 
     /** The agent registers its service as a user. Passwords and tokens appear neither in its log nor in its files. */
     @Test
@@ -71,7 +71,7 @@ class AuthIT {
         }
     }
 
-    private static void enable(String url) throws Exception {
+    static void enable(String url) throws Exception {
         try (Client client = Client.builder().endpoints(url).build()) {
             Auth auth = client.getAuthClient();
             get(auth.userAdd(bytes("root"), bytes(ROOT_PASSWORD)));
@@ -97,7 +97,7 @@ class AuthIT {
         return response.replaceFirst(".*\"token\":\"([^\"]+)\".*", "$1");
     }
 
-    private static void awaitService(AgentMonitor monitor) {
+    static void awaitService(AgentMonitor monitor) {
         Await.until(
                 "the service is registered",
                 () -> monitor.get("/v1/services/web").body().contains("\"status\":\"passing\""));
@@ -120,11 +120,11 @@ class AuthIT {
         }
     }
 
-    private static <T> T get(CompletableFuture<T> future) throws Exception {
+    static <T> T get(CompletableFuture<T> future) throws Exception {
         return future.get(60, TimeUnit.SECONDS);
     }
 
-    private static ByteSequence bytes(String text) {
+    static ByteSequence bytes(String text) {
         return ByteSequence.from(text, StandardCharsets.UTF_8);
     }
 }

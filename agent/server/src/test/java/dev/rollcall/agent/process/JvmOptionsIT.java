@@ -2,18 +2,20 @@ package dev.rollcall.agent.process;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the user's JVM options override and never contradict those of the launcher. */
-@LongTest(seconds = 5)
+@LongTest(seconds = 8)
 class JvmOptionsIT {
     /** Prevents the creation of AppCDS archives, and prints the effective JVM flags. */
     private static final String QUIET = " -Xshare:off -XX:+PrintFlagsFinal";
@@ -81,6 +83,25 @@ class JvmOptionsIT {
         assertFlag("MaxHeapSize", 56L << 20, voter("JAVA_TOOL_OPTIONS", "-XX:VMOptionsFile=" + options));
         Path flags = Files.writeString(directory.resolve("flags"), "+UseG1GC\nMaxHeapSize=40m\n");
         assertFlag("MaxHeapSize", 40L << 20, voter("ROLLCALL_JAVA_OPTS", "-XX:Flags=" + flags));
+    }
+
+    /** JDK 24 and later warn of libraries that use {@code sun.misc.Unsafe}. */
+    @Test
+    void newJdkPrintsNoWarning() throws Exception {
+        Path jdks = Path.of(System.getProperty("java.home")).getParent();
+        Path jdk;
+        try (Stream<Path> all = Files.list(jdks)) {
+            jdk = all.filter(home -> home.getFileName().toString().matches("\\D*(2[4-9]|[3-9]\\d)(\\D.*)?"))
+                    .findFirst()
+                    .orElse(null);
+        }
+        assumeTrue(jdk != null, "install a JDK 24 or later in " + jdks);
+        Path log = directory.resolve("log");
+        String endpoint = "--endpoints=127.0.0.1:" + TestCluster.ports(1).get(0);
+        Process process =
+                copy.start(List.of(), Map.of("JAVA_HOME", String.valueOf(jdk)), log, "kv", "get", "k", endpoint);
+        assertTrue(process.waitFor(60, TimeUnit.SECONDS));
+        assertTrue(Files.readString(log).matches("rollcall: no endpoint available.*\n"), Files.readString(log));
     }
 
     private String client(String variable, String options) throws Exception {

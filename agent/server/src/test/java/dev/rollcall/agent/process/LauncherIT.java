@@ -102,6 +102,12 @@ class LauncherIT {
         }
     }
 
+    @Test
+    void wrongFlagCreatesNoArchive() throws Exception {
+        assertEquals(2, run(List.of("--nmae=n1"), ""));
+        assertEquals(List.of(), archives());
+    }
+
     private String voterUntilReady(String javaOptions) throws Exception {
         List<Integer> ports = TestCluster.ports(2);
         String client = "http://127.0.0.1:" + ports.get(0);

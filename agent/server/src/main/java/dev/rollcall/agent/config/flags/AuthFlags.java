@@ -95,6 +95,9 @@ final class AuthFlags {
         if (firstLine(text.value()).isEmpty() || text.value().strip().contains("\n")) {
             warnings.add(text + " does not have exactly one line: only its first line is the password");
         }
+        if (!firstLine(text.value()).equals(firstLine(text.value()).strip())) {
+            warnings.add(text + ": the spaces at the start or end of its first line are part of the password");
+        }
         settings.files().add(text);
         return new AgentConfig.Credentials(name.value(), () -> firstLine(text.value()), text.toString());
     }

@@ -47,6 +47,7 @@ final class ServicesFile {
     private List<ServiceDefinition> services(@Nullable YamlNode root) throws ConfigException {
         List<ServiceDefinition> services = new ArrayList<>();
         if (root == null) {
+            warnings.accept("the file is empty, so no service is registered: write 'services: []' if that is meant");
             return services;
         }
         for (YamlNode.Entry entry : mapping(root, "the file").entries().values()) {

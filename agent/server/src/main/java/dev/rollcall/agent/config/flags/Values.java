@@ -37,8 +37,8 @@ final class Values {
 
     private static final Set<String> FALSE = Set.of("false", "f", "0", "no", "n", "off");
 
-    /** Templates such as Helm's write large numbers with an exponent. */
-    private static final Pattern SCIENTIFIC = Pattern.compile("\\d(\\.\\d{1,20})?[eE]\\+?\\d{1,2}");
+    /** Templates such as Helm's write large numbers with an exponent, and exports write 8080.0. */
+    private static final Pattern FLOATING = Pattern.compile("\\d(\\.\\d{1,20})?[eE]\\+?\\d{1,2}|\\d{1,20}\\.0");
 
     private Values() {}
 
@@ -46,7 +46,7 @@ final class Values {
     static long number(String text, long min, long max) throws ConfigException {
         try {
             String digits = text.strip();
-            long value = SCIENTIFIC.matcher(digits).matches()
+            long value = FLOATING.matcher(digits).matches()
                     ? new BigDecimal(digits).longValueExact()
                     : Long.parseLong(digits);
             if (value >= min && value <= max) {

@@ -74,6 +74,9 @@ sealed interface YamlNode {
 
         private static final Pattern ESCAPE_OR_TAB = Pattern.compile("\\\\.|\t");
 
+        /** Text that is copied from web pages has these, and they look like spaces. */
+        private static final char NO_BREAK_SPACE = 0xa0;
+
         private int values;
 
         private Reader() {}
@@ -104,11 +107,13 @@ sealed interface YamlNode {
             } catch (MarkedYAMLException e) {
                 String context =
                         e.getContextMark() == null ? "" : ", in the value that starts at " + place(e.getContextMark());
-                throw new ConfigException(place(e.getProblemMark()) + ": not YAML: " + e.getProblem() + context);
+                int space = text.indexOf(NO_BREAK_SPACE);
+                String hint = space < 0
+                        ? ""
+                        : "; line " + line(text, space) + " has a no-break space: replace it with a space";
+                throw new ConfigException(place(e.getProblemMark()) + ": not YAML: " + e.getProblem() + context + hint);
             } catch (ReaderException e) {
-                long line = text.substring(0, text.indexOf(e.getCodePoint()) + 1)
-                        .lines()
-                        .count();
+                long line = line(text, text.indexOf(e.getCodePoint()));
                 throw new ConfigException(
                         "line %d: not YAML: the character U+%04X is not allowed".formatted(line, e.getCodePoint()));
             } catch (YAMLException e) {
@@ -161,6 +166,10 @@ sealed interface YamlNode {
                 mapping.entries().forEach(entries::putIfAbsent);
             }
             return new Mapping(entries, place(node.getStartMark()));
+        }
+
+        private static long line(String text, int index) {
+            return text.substring(0, index + 1).lines().count();
         }
 
         private static ConfigException wrong(Node node, String what) {

@@ -89,8 +89,8 @@ class SavedFilesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "\nsecret\n", "# user u\nsecret\n"})
-    void warnsOfPasswordFileWithoutExactlyOneLine(String text) throws Exception {
+    @ValueSource(strings = {"", "\nsecret\n", "# user u\nsecret\n", "secret \n"})
+    void warnsOfPasswordThatMayNotBeMeant(String text) throws Exception {
         String warnings = load("--agent-user=u --agent-password-file", text.getBytes(UTF_8))
                 .log()
                 .warnings()
@@ -116,7 +116,7 @@ class SavedFilesTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "{\n\t\"services\":\t[{\n\t\t\"name\":\"a\", \"port\":1, \"meta\":{\"city\":\"Z\\u00fcrich\"},"
+                "{\n\t\"services\":\t[{\n\t\t\"name\":\"a\", \"port\":1.0, \"meta\":{\"city\":\"Z\\u00fcrich\"},"
                         + " \"tags\":null,\n\t\t\"checks\":[{\"http\":\"http:\\/\\/a\\/x\",\"status\":[200,204],"
                         + "\"follow-redirects\":true}]\n\t}]\n}",
                 "---\n" + SERVICES + "---\n",
@@ -143,6 +143,7 @@ class SavedFilesTest {
 
     @Test
     void emptyValues() throws Exception {
+        assertEquals(1, load("--services-file", new byte[0]).log().warnings().size());
         assertEquals(List.of(), services("services:\n"));
         ServiceDefinition service = services(
                         "services: [{name: a, port: 1, meta: {k: , l: ''}, checks: [{command: [echo, '']}]}]")
@@ -160,6 +161,8 @@ class SavedFilesTest {
                 "services: []\\n---\\nservices: []|line 3, column 1: more than one YAML document",
                 "{\"services\": []} x|line 1, column 18: not YAML",
                 "{\"services\": [], \"services\": []}|line 1, column 18: 'services' is given twice",
+                "services:\u00a0x\\na: b|line 1 has a no-break space",
+                "services: []\\n\u001b.|line 2: not YAML: the character U+001B is not allowed",
                 "services: *none|line 1, column 11: not YAML: found undefined alias none",
                 "services: &a [*a]|nested too deeply",
                 "services: [{<<: 1}]|line 1, column 17: '<<' needs a mapping",
