@@ -1,16 +1,16 @@
 package dev.rollcall.registry.history;
 
 import dev.rollcall.net.Backoff;
+import dev.rollcall.net.store.KeyMirror;
 import dev.rollcall.registry.local.RenewedLease;
 import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.mirror.RegistryLoop;
+import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Compare;
-import dev.rollcall.registry.port.KeyValue.Get;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Put;
-import dev.rollcall.registry.port.KeyValue.Watch;
-import dev.rollcall.registry.port.KeyValue.WatchHandler;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -39,8 +39,7 @@ final class RecorderElection {
     private final Listener listener;
     private final RenewedLease lease;
     private final Backoff backoff;
-    private @Nullable Watch watch;
-    private long generation;
+    private final KeyMirror<Change> mirror;
     private long candidacyTimer = -1;
     private volatile boolean elected;
     private boolean closed;
@@ -68,6 +67,12 @@ final class RecorderElection {
         this.delay = delay;
         this.listener = listener;
         this.lease = new RenewedLease(loop, store, this::restart);
+        this.mirror = KeyMirror.ofKeys(
+                new RegistryLoop(loop),
+                StoreSource.ofKeys(store, List.of(KEY)),
+                (revision, changes) -> changes.forEach(change -> update(change.deleted() ? null : change.pair())),
+                (revision, found) ->
+                        update(found.isEmpty() ? null : found.get(0).pair()));
     }
 
     boolean isElected() {
@@ -76,21 +81,7 @@ final class RecorderElection {
 
     /** Reads the key, then watches it. */
     void start() {
-        endWatch();
-        long current = ++generation;
-        loop.withTimeout(CALL_TIMEOUT_MS, store.txn(List.of(), List.of(new Get(KEY)), List.of()))
-                .onComplete(result -> {
-                    if (closed || current != generation) {
-                        return;
-                    }
-                    if (result.failed()) {
-                        startLater(result.cause());
-                        return;
-                    }
-                    watch = store.watch(KEY, result.result().revision() + 1, new KeyHandler(current));
-                    List<Pair> found = result.result().found();
-                    update(found.isEmpty() ? null : found.get(0));
-                });
+        mirror.start();
     }
 
     /** Gives up the key, then takes part in the next election. */
@@ -104,7 +95,7 @@ final class RecorderElection {
     /** Gives up the key, so that another agent can take over at once. */
     Future<Void> close() {
         closed = true;
-        endWatch();
+        mirror.close();
         loop.cancel(candidacyTimer);
         return resign();
     }
@@ -118,14 +109,8 @@ final class RecorderElection {
     }
 
     private void startLater(Throwable cause) {
-        LOG.debug("history: cannot determine the recorder: {}", cause.toString());
-        endWatch();
-        long current = ++generation;
-        loop.after(backoff.nextDelayMs(), () -> {
-            if (!closed && current == generation) {
-                start();
-            }
-        });
+        LOG.debug("history: cannot become the recorder: {}", cause.toString());
+        loop.after(backoff.nextDelayMs(), this::start);
     }
 
     /** Handles the current value of the key, null if it does not exist. */
@@ -163,50 +148,5 @@ final class RecorderElection {
                     LOG.debug("history: this agent records the changes of instances");
                     listener.elected(new Compare(KEY, result.result().revision()));
                 });
-    }
-
-    private void endWatch() {
-        Watch open = watch;
-        watch = null;
-        if (open != null) {
-            open.close();
-        }
-    }
-
-    private final class KeyHandler implements WatchHandler {
-        private final long watchGeneration;
-
-        private KeyHandler(long watchGeneration) {
-            this.watchGeneration = watchGeneration;
-        }
-
-        @Override
-        public void changes(long revision, List<Change> changes) {
-            ifCurrent(() -> {
-                for (Change change : changes) {
-                    if (change.pair().key().equals(KEY)) {
-                        update(change.deleted() ? null : change.pair());
-                    }
-                }
-            });
-        }
-
-        @Override
-        public void compacted(long compactRevision) {
-            ifCurrent(RecorderElection.this::start);
-        }
-
-        @Override
-        public void closed(Throwable cause) {
-            ifCurrent(() -> startLater(cause));
-        }
-
-        private void ifCurrent(Runnable task) {
-            loop.run(() -> {
-                if (!closed && watchGeneration == generation) {
-                    task.run();
-                }
-            });
-        }
     }
 }

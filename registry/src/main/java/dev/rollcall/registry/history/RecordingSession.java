@@ -1,8 +1,11 @@
 package dev.rollcall.registry.history;
 
+import dev.rollcall.net.store.KeyMirror;
 import dev.rollcall.registry.history.HistoryLoader.Loaded;
 import dev.rollcall.registry.history.InstanceTracker.Observed;
 import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.mirror.RegistryLoop;
+import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Compare;
@@ -12,8 +15,6 @@ import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Put;
 import dev.rollcall.registry.port.KeyValue.TxnResult;
-import dev.rollcall.registry.port.KeyValue.Watch;
-import dev.rollcall.registry.port.KeyValue.WatchHandler;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayDeque;
@@ -61,7 +62,7 @@ final class RecordingSession {
     private long watchedRevision;
     private long unwrittenSinceMs = Long.MAX_VALUE;
     private long watchEndedMs;
-    private @Nullable Watch watch;
+    private @Nullable KeyMirror<Change> mirror;
     private @Nullable Promise<Void> finished;
     private int leaseQueries;
     private boolean scheduled;
@@ -75,6 +76,24 @@ final class RecordingSession {
      * @param checkMs interval between checks of the position
      */
     record Limits(int queue, long checkMs) {}
+
+    /** A failure ends the session too, because a new session marks the changes that it records late. */
+    private final class Changes implements KeyMirror.Listener<Change> {
+        @Override
+        public void changed(long revision, List<Change> changes) {
+            apply(revision, changes);
+        }
+
+        @Override
+        public void lost(String reason) {
+            end(reason);
+        }
+
+        @Override
+        public void failed(Throwable cause) {
+            end(cause.toString());
+        }
+    }
 
     /** A change that is not written yet. */
     private static final class Pending {
@@ -130,22 +149,12 @@ final class RecordingSession {
             Position after = i < missed.size() - 1 ? position : new Position(loaded.revision(), 0, 0, instances.size());
             enqueue(missed.get(i), after);
         }
-        watch = store.watch(Position.WATCHED, loaded.revision() + 1, new WatchHandler() {
-            @Override
-            public void changes(long revision, List<Change> changes) {
-                loop.run(() -> apply(revision, changes));
-            }
-
-            @Override
-            public void compacted(long compactRevision) {
-                loop.run(() -> end("revision " + compactRevision + " is compacted"));
-            }
-
-            @Override
-            public void closed(Throwable cause) {
-                loop.run(() -> end(cause.toString()));
-            }
-        });
+        mirror = KeyMirror.ofChanges(
+                new RegistryLoop(loop),
+                StoreSource.ofPrefix(store, Position.WATCHED),
+                new Changes(),
+                loaded.revision());
+        mirror.start();
         loop.after(limits.checkMs(), this::check);
     }
 
@@ -193,8 +202,8 @@ final class RecordingSession {
     }
 
     private void endWatch() {
-        Watch open = watch;
-        watch = null;
+        KeyMirror<Change> open = mirror;
+        mirror = null;
         if (open != null) {
             watchEndedMs = loop.currentTimeMillis();
             open.close();
@@ -202,9 +211,6 @@ final class RecordingSession {
     }
 
     private void apply(long revision, List<Change> changes) {
-        if (closed || watch == null) {
-            return;
-        }
         List<Observed> observed = new ArrayList<>();
         for (Change change : changes) {
             Observed event = instances.apply(change);
@@ -324,13 +330,13 @@ final class RecordingSession {
             scheduleWrite();
         } else if (finished != null) {
             completeFinish();
-        } else if (watch == null) {
+        } else if (mirror == null) {
             end(null);
         }
     }
 
     /**
-     * Detects a restored store and a stalled watch, and keeps the position close to the store's revision, so that it is
+     * Detects an overwritten position and a stalled watch, and keeps the position close to the store's revision, so that it is
      * not compacted when another agent needs it. Writes nothing if the store has not changed.
      */
     private void check() {

@@ -1,7 +1,9 @@
 package dev.rollcall.registry.local;
 
-import dev.rollcall.net.Backoff;
+import dev.rollcall.net.store.KeyMirror;
 import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.mirror.RegistryLoop;
+import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
@@ -10,38 +12,31 @@ import dev.rollcall.registry.port.KeyValue.Get;
 import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.TxnResult;
-import dev.rollcall.registry.port.KeyValue.Watch;
-import dev.rollcall.registry.port.KeyValue.WatchHandler;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the two store keys of one instance: reads them once, then watches them. Reads them again after a watch ends,
- * and every minute. After {@link #follow} it also tracks the keys of the previous id until {@link #forgetPreviousKeys}.
+ * Tracks the two store keys of one instance: a {@link KeyMirror} and the results of this agent's
+ * transactions update them. After {@link #follow} it also tracks the keys of the previous id until {@link #forgetPreviousKeys}.
  * Confined to its loop.
  */
 final class InstanceKeys {
-    private static final long CALL_TIMEOUT_MS = 5_000;
-    private static final long REFRESH_INTERVAL_MS = 60_000;
-
     private final EventLoopExecutor loop;
     private final KeyValue store;
     private final Runnable onChange;
-    private final Backoff backoff;
     private final List<TrackedKey> previousKeys = new ArrayList<>();
     private TrackedKey instance;
     private TrackedKey endpoint;
     private boolean loaded;
     private boolean closed;
-    private long generation;
+    private @Nullable KeyMirror<Change> mirror;
 
-    /** A key with its value at a revision, and its watch. */
+    /** A key with its value at a revision. */
     static final class TrackedKey {
         private final String key;
         private long asOfRevision;
         private @Nullable Pair pair;
-        private @Nullable Watch watch;
 
         private TrackedKey(String key) {
             this.key = key;
@@ -77,14 +72,6 @@ final class InstanceKeys {
             return current != null && current.lease() == lease;
         }
 
-        private void endWatch() {
-            Watch open = watch;
-            watch = null;
-            if (open != null) {
-                open.close();
-            }
-        }
-
         private void set(long revision, @Nullable Pair newPair) {
             asOfRevision = revision;
             pair = newPair;
@@ -93,7 +80,6 @@ final class InstanceKeys {
 
     InstanceKeys(EventLoopExecutor loop, KeyValue store, String service, String id, Runnable onChange) {
         this.loop = loop;
-        this.backoff = new Backoff(50, 3_000, loop.random());
         this.store = store;
         this.onChange = onChange;
         this.instance = new TrackedKey(InstanceRecord.instanceKey(service, id));
@@ -135,9 +121,8 @@ final class InstanceKeys {
             return false;
         }
         String endpointKey = InstanceRecord.endpointKey(service, id);
-        boolean started = generation > 0;
+        boolean started = mirror != null;
         if (started) {
-            endWatches();
             previousKeys.addAll(List.of(instance, endpoint));
             previousKeys.removeIf(
                     trackedKey -> trackedKey.key.equals(instanceKey) || trackedKey.key.equals(endpointKey));
@@ -153,7 +138,6 @@ final class InstanceKeys {
 
     /** Stops tracking the keys of previous ids, which have been deleted. */
     void forgetPreviousKeys() {
-        previousKeys.forEach(TrackedKey::endWatch);
         previousKeys.clear();
     }
 
@@ -163,20 +147,27 @@ final class InstanceKeys {
     }
 
     void start() {
-        read(++generation);
+        refresh();
     }
 
     void close() {
         closed = true;
-        endWatches();
+        if (mirror != null) {
+            mirror.close();
+        }
     }
 
     /** Reads all keys again immediately. */
     void refresh() {
-        if (!closed) {
-            endWatches();
-            read(++generation);
+        if (closed) {
+            return;
         }
+        if (mirror != null) {
+            mirror.close();
+        }
+        List<String> keys = trackedKeys().stream().map(TrackedKey::key).toList();
+        mirror = KeyMirror.ofKeys(new RegistryLoop(loop), StoreSource.ofKeys(store, keys), this::changed, this::listed);
+        mirror.start();
     }
 
     /** Returns conditions that are true if no key has changed since the last read or watch event. */
@@ -207,96 +198,31 @@ final class InstanceKeys {
         }
     }
 
-    private void read(long readGeneration) {
-        loop.withTimeout(CALL_TIMEOUT_MS, store.txn(List.of(), reads(), List.of()))
-                .onComplete(result -> {
-                    if (closed || readGeneration != generation) {
-                        return;
-                    }
-                    if (result.failed()) {
-                        loop.after(backoff.nextDelayMs(), () -> readIfCurrent(readGeneration));
-                        return;
-                    }
-                    backoff.reset();
-                    // Applied even if the revision is lower than before: then the store has been restored.
-                    long revision = result.result().revision();
-                    for (TrackedKey trackedKey : trackedKeys()) {
-                        trackedKey.set(revision, find(result.result().found(), trackedKey.key));
-                        trackedKey.watch = store.watch(
-                                trackedKey.key, revision + 1, new KeyWatchHandler(trackedKey, readGeneration));
-                    }
-                    loaded = true;
-                    loop.after(REFRESH_INTERVAL_MS, () -> {
-                        if (!closed && readGeneration == generation) {
-                            refresh();
-                        }
-                    });
-                    onChange.run();
-                });
+    /** Applied even if the revision is lower than before: then the store has been restored. */
+    private void listed(long revision, List<Change> found) {
+        List<Pair> pairs = found.stream().map(Change::pair).toList();
+        trackedKeys().forEach(trackedKey -> trackedKey.set(revision, find(pairs, trackedKey.key)));
+        loaded = true;
+        onChange.run();
     }
 
-    private void readIfCurrent(long readGeneration) {
-        if (!closed && readGeneration == generation) {
-            read(readGeneration);
+    private void changed(long revision, List<Change> changes) {
+        boolean changed = false;
+        for (Change change : changes) {
+            Pair pair = change.pair();
+            for (TrackedKey trackedKey : trackedKeys()) {
+                if (pair.key().equals(trackedKey.key) && pair.modRevision() > trackedKey.asOfRevision) {
+                    trackedKey.set(pair.modRevision(), change.deleted() ? null : pair);
+                    changed = true;
+                }
+            }
         }
-    }
-
-    private void endWatches() {
-        trackedKeys().forEach(TrackedKey::endWatch);
+        if (changed) {
+            onChange.run();
+        }
     }
 
     private static @Nullable Pair find(List<Pair> pairs, String key) {
         return pairs.stream().filter(pair -> pair.key().equals(key)).findFirst().orElse(null);
-    }
-
-    /**
-     * Handles the watch of one key. The watch is on a prefix, so it can also deliver other, longer keys, which are
-     * ignored.
-     */
-    private final class KeyWatchHandler implements WatchHandler {
-        private final TrackedKey trackedKey;
-        private final long watchGeneration;
-
-        private KeyWatchHandler(TrackedKey trackedKey, long watchGeneration) {
-            this.trackedKey = trackedKey;
-            this.watchGeneration = watchGeneration;
-        }
-
-        @Override
-        public void changes(long revision, List<Change> changes) {
-            loop.run(() -> {
-                boolean changed = false;
-                for (Change change : changes) {
-                    Pair pair = change.pair();
-                    if (watchGeneration == generation
-                            && pair.key().equals(trackedKey.key)
-                            && pair.modRevision() > trackedKey.asOfRevision) {
-                        trackedKey.set(pair.modRevision(), change.deleted() ? null : pair);
-                        changed = true;
-                    }
-                }
-                if (changed && !closed) {
-                    onChange.run();
-                }
-            });
-        }
-
-        @Override
-        public void compacted(long compactRevision) {
-            loop.run(this::restart);
-        }
-
-        @Override
-        public void closed(Throwable cause) {
-            loop.run(this::restart);
-        }
-
-        private void restart() {
-            if (!closed && watchGeneration == generation) {
-                endWatches();
-                long nextGeneration = ++generation;
-                loop.after(backoff.nextDelayMs(), () -> readIfCurrent(nextGeneration));
-            }
-        }
     }
 }

@@ -1,9 +1,11 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.net.store.LeaseKeeper;
 import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.mirror.RegistryLoop;
 import dev.rollcall.registry.port.KeyValue;
 import io.vertx.core.Future;
-import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,9 +23,7 @@ public final class RenewedLease {
     private long id;
     private boolean inUse;
     private int requestedSeconds;
-    private long grantedSeconds;
-    private long deadlineNanos;
-    private long timer = -1;
+    private @Nullable LeaseKeeper keeper;
 
     /** @param onLost runs on the loop when the store reports that the lease no longer exists */
     public RenewedLease(EventLoopExecutor loop, KeyValue store, Runnable onLost) {
@@ -51,7 +51,7 @@ public final class RenewedLease {
     }
 
     long remainingSeconds() {
-        return isHeld() ? Math.max(0, TimeUnit.NANOSECONDS.toSeconds(deadlineNanos - loop.nanoTime())) : 0;
+        return keeper == null ? 0 : keeper.remainingSeconds();
     }
 
     /** Returns the TTL in the last request; the store may have granted a longer one. */
@@ -62,12 +62,16 @@ public final class RenewedLease {
     /** Requests a lease. */
     public Future<Void> grant(int ttlSeconds) {
         requestedSeconds = ttlSeconds;
-        long requestedNanos = loop.nanoTime();
         return loop.withTimeout(CALL_TIMEOUT_MS, store.grant(ttlSeconds)).map(grant -> {
-            id = grant.leaseId();
-            grantedSeconds = grant.ttlSeconds();
-            extend(requestedNanos, grantedSeconds);
-            scheduleRenewal(grantedSeconds * 1_000 / 3);
+            long granted = grant.leaseId();
+            stopRenewals();
+            id = granted;
+            keeper = new LeaseKeeper(
+                    new RegistryLoop(loop),
+                    grant.ttlSeconds(),
+                    () -> store.renew(granted).toCompletionStage(),
+                    this::lost);
+            keeper.start();
             return null;
         });
     }
@@ -80,7 +84,7 @@ public final class RenewedLease {
         long detached = id;
         id = 0;
         inUse = false;
-        loop.cancel(timer);
+        stopRenewals();
         return detached;
     }
 
@@ -100,41 +104,15 @@ public final class RenewedLease {
         });
     }
 
-    private void scheduleRenewal(long delayMs) {
-        // Jitter, so that agents that started together do not renew at the same time.
-        long jitterMs = loop.random().nextLong(delayMs / 8 + 1);
-        timer = loop.after(delayMs - jitterMs, this::renew);
-    }
-
-    private void renew() {
-        long renewed = id;
-        if (renewed == 0) {
-            return;
+    private void stopRenewals() {
+        if (keeper != null) {
+            keeper.close();
+            keeper = null;
         }
-        long requestedNanos = loop.nanoTime();
-        long renewalIntervalMs = grantedSeconds * 1_000 / 3;
-        loop.withTimeout(Math.min(CALL_TIMEOUT_MS, renewalIntervalMs), store.renew(renewed))
-                .onComplete(result -> {
-                    if (renewed != id) {
-                        return;
-                    }
-                    if (result.failed()) {
-                        LOG.debug(
-                                "cannot renew lease {}: {}",
-                                Long.toHexString(renewed),
-                                result.cause().toString());
-                        scheduleRenewal(renewalIntervalMs / 4);
-                    } else if (result.result() <= 0) {
-                        detach();
-                        onLost.run();
-                    } else {
-                        extend(requestedNanos, result.result());
-                        scheduleRenewal(renewalIntervalMs);
-                    }
-                });
     }
 
-    private void extend(long fromNanos, long seconds) {
-        deadlineNanos = fromNanos + TimeUnit.SECONDS.toNanos(seconds);
+    private void lost() {
+        detach();
+        onLost.run();
     }
 }

@@ -2,6 +2,7 @@ package dev.rollcall.registry.port;
 
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * The operations of a replicated key-value store that discovery needs. All are linearizable except {@link #listStale}.
@@ -11,7 +12,8 @@ import java.util.List;
  *
  * <p>{@link #listStale}, {@link #range} and {@link #leaseExists} are optional, and fail with code 12 (UNIMPLEMENTED) by
  * default. Without the first, the endpoint table stays empty until the store has a quorum. Only the history of
- * instances needs the other two.
+ * instances needs the other two. {@link #sample} is optional too: without it, all instances are listed again whenever
+ * their watch ends.
  */
 public interface KeyValue {
 
@@ -49,9 +51,26 @@ public interface KeyValue {
      * First pairs of a {@link Range}, in key order.
      *
      * @param revision current store revision, also if the range was read at an earlier one
-     * @param more whether the range has more pairs than the limit
+     * @param more whether the range has more pairs; a page of large values may end before the limit
      */
     record Page(long revision, List<Pair> pairs, boolean more) {}
+
+    /**
+     * End of a {@link #scan}.
+     *
+     * @param revision store revision at which the pairs were read
+     * @param ageMs as in {@link StaleListing}; 0 if the scan was linearizable
+     */
+    record Scan(long revision, long ageMs) {}
+
+    /**
+     * The recently changed pairs of a {@link Range}.
+     *
+     * @param storeId changes when the store is founded, restored or forced to continue; 0 if the store has none
+     * @param revision current store revision, also if the range was read at an earlier one
+     * @param keys number of keys in the range, including the older ones and those beyond the limit
+     */
+    record Sample(long storeId, long revision, long keys, List<Pair> pairs) {}
 
     /** Condition of a transaction: the key's {@code modRevision}, or 0 if the key must not exist. */
     record Compare(String key, long modRevision) {}
@@ -101,6 +120,16 @@ public interface KeyValue {
     /** An open watch. */
     interface Watch {
         void close();
+
+        /** Completes when the store has accepted the watch. */
+        default Future<Void> opened() {
+            return Future.succeededFuture();
+        }
+
+        /** Closes a watch that misses changes. Other watches on the same stream end, so that they are opened again. */
+        default void abort() {
+            close();
+        }
     }
 
     /** Lists a prefix. */
@@ -112,6 +141,27 @@ public interface KeyValue {
      */
     default Future<StaleListing> listStale(String prefix) {
         return unimplemented("listStale");
+    }
+
+    /**
+     * Lists a prefix in pages, so that it need not fit into memory. A value that is too large to receive may be empty.
+     *
+     * @param stale whether to read like {@link #listStale}
+     * @param pages receives the pages in order, before the future completes
+     */
+    default Future<Scan> scan(String prefix, boolean stale, Consumer<List<Pair>> pages) {
+        return (stale ? listStale(prefix) : list(prefix).map(listing -> new StaleListing(listing, 0))).map(all -> {
+            pages.accept(all.listing().pairs());
+            return new Scan(all.listing().revision(), all.ageMs());
+        });
+    }
+
+    /**
+     * Counts the keys of a range, and reads those that were last changed at {@code minModRevision} or later. Shows
+     * whether the store still has the history that the caller knows. Fails like {@link #range}.
+     */
+    default Future<Sample> sample(Range range, long minModRevision) {
+        return unimplemented("sample");
     }
 
     /**

@@ -8,7 +8,6 @@ import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.HostLookup;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
-import dev.rollcall.registry.port.KeyValue.Listing;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -40,9 +39,6 @@ public final class EndpointTable {
     /** Maximum time for which a lost instance is listed as a suspect. */
     public static final long MAX_SUSPECT_MS = MassLossProtection.SUSPECT_MS;
 
-    /** The table queries the store every 5 s, so at this age at least one query has failed. */
-    private static final long OUTDATED_AFTER_MS = 10_000;
-
     private static final long EXPIRY_CHECK_MS = 1_000;
     private static final long CONFIRM_TIMEOUT_MS = 5_000;
 
@@ -51,8 +47,8 @@ public final class EndpointTable {
     private final MassLossProtection protection;
     private final TableModel model;
     private final UpdateNotifier topics;
-    private final TableWatcher feed;
     private final OmissionWatch omissions;
+    private final TableFeed feed;
     private final Promise<Void> ready = Promise.promise();
     private final List<Waiter> waiters = new ArrayList<>();
     private final @Nullable SuspectProbes probes;
@@ -98,12 +94,7 @@ public final class EndpointTable {
         this.model = new TableModel(protection, this::nowMs);
         this.probes = newProbes == null ? null : new SuspectProbes(loop, newProbes, probeIntervalMs, new Suspects());
         this.topics = new UpdateNotifier(loop, name -> model.snapshot().service(name));
-        this.feed = new TableWatcher(loop, store, new TableWatcher.Sink() {
-            @Override
-            public Set<String> replace(Listing listing, boolean wasConfirmed) {
-                return model.replace(listing, wasConfirmed);
-            }
-
+        this.feed = new TableFeed(loop, store, model, new TableFeed.Sink() {
             @Override
             public void replaced(Set<String> changed, boolean notifyAll) {
                 ready.tryComplete();
@@ -202,7 +193,7 @@ public final class EndpointTable {
 
     /** Whether the table may lack recent changes: it {@link #isStale}, or the store does not respond. */
     public boolean isOutdated() {
-        return isStale() || storeFailure() != null || ageMs() > OUTDATED_AFTER_MS;
+        return feed.isOutdated();
     }
 
     /**

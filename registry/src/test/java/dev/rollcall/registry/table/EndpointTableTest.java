@@ -124,6 +124,17 @@ class EndpointTableTest {
     }
 
     @Test
+    void listsAgainIfRestoredStoreHasPassedItsRevision() {
+        Runnable backup = store.backup();
+        startWith("a1", "a2");
+        store.down(true);
+        store.restore(backup);
+        List.of("b1", "b2", "b3").forEach(id -> Records.put(store, "orders", id));
+        store.down(false);
+        awaitIds("b1", "b2", "b3");
+    }
+
+    @Test
     void notifiesSubscribersOfCurrentStateAndEachChange() {
         startWith("a");
         Subscription subscription = table.subscribe("orders", this::notify);

@@ -126,6 +126,11 @@ public final class AuthenticatedBackend implements Backend {
         return backend.open(method, with(used, context), new RefusalObserver(method, used, context, sink));
     }
 
+    /** Whether a new token can resolve the refusal of a stream or a watch. */
+    static boolean needsLogin(String reason) {
+        return LOGIN_REQUIRED.stream().anyMatch(reason::endsWith);
+    }
+
     /** Logs in when a stream is refused, so that its caller succeeds when it opens the stream again. */
     private final class RefusalObserver implements StreamSink {
         private final @Nullable String used;
@@ -142,7 +147,7 @@ public final class AuthenticatedBackend implements Backend {
         }
 
         private void refused(String reason) {
-            if (LOGIN_REQUIRED.stream().anyMatch(reason::endsWith)) {
+            if (needsLogin(reason)) {
                 var unused = logIn(used, context);
             }
         }

@@ -11,12 +11,15 @@ import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.WatchCreateRequest;
 import dev.rollcall.storage.api.WatchRequest;
 import dev.rollcall.storage.api.WatchResponse;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A watch on its own stream, which does not reconnect. Revisions are delivered complete, in order and exactly once. Confined
+ * A watch that does not reconnect. Revisions are delivered complete, in order and exactly once. Confined
  * to one event loop.
  */
 public final class ClientWatchStream implements StreamSink {
@@ -25,6 +28,7 @@ public final class ClientWatchStream implements StreamSink {
 
     private final WatchListener listener;
     private final List<Event> pending = new ArrayList<>();
+    private final Promise<Void> created = Promise.promise();
     private long nextRevision;
     private @Nullable StreamCall stream;
     private boolean ended;
@@ -40,15 +44,19 @@ public final class ClientWatchStream implements StreamSink {
     }
 
     /**
-     * Opens the watch.
+     * Opens the watch on its own stream.
      *
      * @param context should require a leader, so that a watch at a partitioned member fails instead of staying silent
      */
     public void begin(Backend backend, KeyRange range, CallContext context) {
+        begin(() -> backend.open(EtcdMethod.WATCH, context, this), range);
+    }
+
+    void begin(Supplier<StreamCall> call, KeyRange range) {
         if (ended) {
             return;
         }
-        StreamCall opened = backend.open(EtcdMethod.WATCH, context, this);
+        StreamCall opened = call.get();
         if (ended) {
             return;
         }
@@ -65,8 +73,9 @@ public final class ClientWatchStream implements StreamSink {
         opened.message(request.toByteArray());
     }
 
-    boolean isEnded() {
-        return ended;
+    /** Completes when the server has accepted the watch. */
+    Future<Void> created() {
+        return created.future();
     }
 
     /** Cancels the watch; the listener is not called any more. */
@@ -89,7 +98,7 @@ public final class ClientWatchStream implements StreamSink {
         }
     }
 
-    private void receive(WatchResponse response) {
+    void receive(WatchResponse response) {
         if (response.getCanceled()) {
             release();
             if (response.getCompactRevision() > 0) {
@@ -99,8 +108,11 @@ public final class ClientWatchStream implements StreamSink {
             }
             return;
         }
-        if (response.getCreated() && nextRevision == 0) {
-            deliver(response.getHeader().getRevision());
+        if (response.getCreated()) {
+            if (nextRevision == 0) {
+                deliver(response.getHeader().getRevision());
+            }
+            created.tryComplete();
             return;
         }
         for (Event event : response.getEventsList()) {
@@ -115,7 +127,7 @@ public final class ClientWatchStream implements StreamSink {
             // Responses with historical events have the store's current revision in their header, and more events may
             // follow before it.
             deliver(pending.get(pending.size() - 1).getKv().getModRevision());
-        } else if (!response.getCreated() && response.getEventsCount() == 0) {
+        } else if (response.getEventsCount() == 0) {
             long revision = response.getHeader().getRevision();
             if (revision >= nextRevision) {
                 deliver(revision);

@@ -9,6 +9,10 @@ import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
+import dev.rollcall.agent.store.ContextLoop;
+import dev.rollcall.net.store.KeySource;
+import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.LeaseGrantRequest;
@@ -24,11 +28,13 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -39,15 +45,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EtcdClient implements Backend {
     private static final long RENEWAL_TIMEOUT_MS = 5_000;
-    private static final CallContext REQUIRE_LEADER = new CallContext(true, null, 0, "internal");
+    private static final int MAX_LIST_ATTEMPTS = 3;
 
-    private final Vertx vertx;
     private final Context context;
     private final Backend backend;
     private final Supplier<Future<Void>> connections;
-    private final Random random = new Random();
     private final SharedKeepAlive keepAlive;
-    private final Set<ClientWatchStream> streams = new HashSet<>();
+    private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
+    private SharedWatchStream watchStream;
 
     /**
      * All pairs with a prefix.
@@ -82,11 +87,11 @@ public final class EtcdClient implements Backend {
      * @param renewalTimeoutMs timeout of each lease renewal
      */
     EtcdClient(Vertx vertx, Backend backend, Supplier<Future<Void>> connections, long renewalTimeoutMs) {
-        this.vertx = vertx;
         this.context = vertx.getOrCreateContext();
         this.backend = backend;
         this.connections = connections;
-        this.keepAlive = new SharedKeepAlive(vertx, backend, renewalTimeoutMs, random);
+        this.watchStream = new SharedWatchStream(backend);
+        this.keepAlive = new SharedKeepAlive(vertx, backend, renewalTimeoutMs, new Random());
     }
 
     /**
@@ -129,12 +134,25 @@ public final class EtcdClient implements Backend {
 
     /** Reads all keys with a prefix, in pages at one revision. */
     public Future<Listing> list(String prefix) {
-        return onLoop(() -> new PrefixListing(this::range, prefix, false).begin());
+        return onLoop(() -> list(prefix, false, 1));
     }
 
     /** Reads all keys with a prefix as one member has applied them. Works without a quorum; the data may be old. */
     public Future<Listing> listSerializable(String prefix) {
-        return onLoop(() -> new PrefixListing(this::range, prefix, true).begin());
+        return onLoop(() -> list(prefix, true, 1));
+    }
+
+    /** Starts again at a newer revision if that of the first page is compacted meanwhile. */
+    private Future<Listing> list(String prefix, boolean serializable, int attempt) {
+        List<KeyValue> pairs = new ArrayList<>();
+        return new RangeScan(this, false)
+                .all(KeyRange.prefix(prefix), serializable, pairs::addAll)
+                .map(revision -> new Listing(revision, List.copyOf(pairs)))
+                .recover(cause -> attempt < MAX_LIST_ATTEMPTS
+                                && cause instanceof EtcdException error
+                                && error.text().equals(EtcdError.COMPACTED.text())
+                        ? list(prefix, serializable, attempt + 1)
+                        : Future.failedFuture(cause));
     }
 
     /** Sends any unary request, for example a transaction. */
@@ -156,7 +174,7 @@ public final class EtcdClient implements Backend {
      */
     public Future<Lease> lease(Duration ttl) {
         return grant(Math.max(1, ttl.toSeconds()))
-                .map(granted -> new Lease(this, vertx, granted.getID(), granted.getTTL()));
+                .map(granted -> new Lease(this, new ContextLoop(context), granted.getID(), granted.getTTL()));
     }
 
     /** Grants a lease that the caller renews. */
@@ -187,34 +205,54 @@ public final class EtcdClient implements Backend {
      * missing or repeated.
      */
     public Watch watch(String prefix, Consumer<Event> listener) {
-        return new Watch(this, vertx, prefix, listener, random);
+        Watch watch = new Watch(new ContextLoop(context), new EtcdSource(this, KeyRange.prefix(prefix)), listener);
+        watches.add(watch);
+        watch.ended().onComplete(ended -> watches.remove(watch));
+        return watch;
     }
 
     /**
-     * Watches a prefix on one stream, which does not reconnect.
+     * Watches a prefix without reconnecting. All watches of a client share one stream.
      *
      * @param fromRevision first revision; 0 for events from now on
      * @return cancels the watch
      */
     public Runnable watchOnce(String prefix, long fromRevision, WatchListener listener) {
-        ClientWatchStream stream = new ClientWatchStream(listener, fromRevision);
+        return watchOnce(KeyRange.prefix(prefix), fromRevision, listener)::close;
+    }
+
+    KeySource.Watch watchOnce(KeyRange range, long fromRevision, WatchListener listener) {
+        ClientWatchStream watch = new ClientWatchStream(listener, fromRevision);
         context.runOnContext(v -> {
-            streams.removeIf(ClientWatchStream::isEnded);
-            streams.add(stream);
-            stream.begin(backend, KeyRange.prefix(prefix), REQUIRE_LEADER);
+            if (watchStream.isEnded()) {
+                watchStream = new SharedWatchStream(backend);
+            }
+            watch.begin(() -> watchStream.add(watch), range);
         });
-        return () -> context.runOnContext(v -> {
-            stream.close();
-            streams.remove(stream);
-        });
+        return new KeySource.Watch() {
+            @Override
+            public CompletionStage<Void> opened() {
+                return watch.created().toCompletionStage();
+            }
+
+            @Override
+            public void close() {
+                context.runOnContext(v -> watch.close());
+            }
+
+            @Override
+            public void abort() {
+                context.runOnContext(v -> watchStream.abort(watch));
+            }
+        };
     }
 
     /** Closes all streams, and the connections if {@link #connect} created them. Leases expire after their TTL. */
     public Future<Void> close() {
         return onLoop(() -> {
             keepAlive.close();
-            streams.forEach(ClientWatchStream::close);
-            streams.clear();
+            watches.forEach(Watch::close);
+            watchStream.close();
             return connections.get();
         });
     }

@@ -1,27 +1,24 @@
 package dev.rollcall.agent.client;
 
+import dev.rollcall.net.store.EventLoop;
+import dev.rollcall.net.store.LeaseKeeper;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.Vertx;
-import java.util.concurrent.TimeUnit;
 
 /** A granted lease that is renewed three times per TTL until it is closed. Thread-safe. */
 public final class Lease {
-    private static final int RENEWALS_PER_TTL = 3;
-
     private final EtcdClient client;
-    private final Vertx vertx;
     private final long id;
     private final long ttlSeconds;
-    private final long timer;
+    private final LeaseKeeper keeper;
     private final Promise<Void> expired = Promise.promise();
 
-    Lease(EtcdClient client, Vertx vertx, long id, long ttlSeconds) {
+    Lease(EtcdClient client, EventLoop loop, long id, long ttlSeconds) {
         this.client = client;
-        this.vertx = vertx;
         this.id = id;
         this.ttlSeconds = ttlSeconds;
-        this.timer = vertx.setPeriodic(TimeUnit.SECONDS.toMillis(ttlSeconds) / RENEWALS_PER_TTL, t -> renew());
+        this.keeper = new LeaseKeeper(loop, ttlSeconds, () -> client.renew(id).toCompletionStage(), expired::complete);
+        loop.run(keeper::start);
     }
 
     /** The id to which keys are attached. */
@@ -41,17 +38,7 @@ public final class Lease {
 
     /** Revokes the lease, which deletes its keys. */
     public Future<Void> close() {
-        vertx.cancelTimer(timer);
+        keeper.close();
         return client.revoke(id).mapEmpty();
-    }
-
-    private void renew() {
-        // A failed renewal is repeated by the next one; the shared stream reconnects by itself.
-        client.renew(id).onSuccess(ttl -> {
-            if (ttl == 0) {
-                vertx.cancelTimer(timer);
-                expired.tryComplete();
-            }
-        });
     }
 }

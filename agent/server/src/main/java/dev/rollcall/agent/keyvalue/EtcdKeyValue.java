@@ -1,9 +1,15 @@
 package dev.rollcall.agent.keyvalue;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.client.WatchListener;
+import dev.rollcall.agent.client.EtcdSource;
+import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.client.RangeScan;
+import dev.rollcall.agent.store.StoreIds;
+import dev.rollcall.net.store.HistoryLostException;
+import dev.rollcall.net.store.KeySource;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValueException;
 import dev.rollcall.storage.api.EtcdError;
@@ -11,10 +17,12 @@ import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.LeaseTimeToLiveRequest;
 import dev.rollcall.storage.api.LeaseTimeToLiveResponse;
+import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;
 import dev.rollcall.storage.api.TxnResponse;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Implements the registry's {@link KeyValue} port with an etcd client, of the local member or of an upstream. */
@@ -55,9 +63,29 @@ public final class EtcdKeyValue implements KeyValue {
     }
 
     @Override
+    public Future<Scan> scan(String prefix, boolean stale, Consumer<List<Pair>> pages) {
+        Future<Long> age = stale ? dataAgeMs.get() : Future.succeededFuture(0L);
+        return translated(age.compose(ageMs -> new RangeScan(client, true)
+                .all(withPrefix(prefix), stale, page -> pages.accept(KeyValueMessages.pairs(page)))
+                .map(revision -> new Scan(revision, ageMs))));
+    }
+
+    /** A response that is too large counts as compacted, because only a new list gets past it. */
+    @Override
+    public Future<Sample> sample(Range range, long minModRevision) {
+        RangeRequest request = StoreIds.ask(KeyValueMessages.range(range).toBuilder())
+                .setMinModRevision(minModRevision)
+                .build();
+        return translated(client.call(EtcdMethod.RANGE, request, RangeResponse.parser())
+                .map(KeyValueMessages::sample)
+                .recover(cause ->
+                        Future.failedFuture(RangeScan.isTooLarge(cause) ? EtcdError.COMPACTED.exception() : cause)));
+    }
+
+    @Override
     public Future<Page> range(Range range) {
-        return translated(client.call(EtcdMethod.RANGE, KeyValueMessages.range(range), RangeResponse.parser())
-                .map(KeyValueMessages::page));
+        return translated(
+                new RangeScan(client, true).page(KeyValueMessages.range(range)).map(KeyValueMessages::page));
     }
 
     @Override
@@ -98,7 +126,27 @@ public final class EtcdKeyValue implements KeyValue {
 
     @Override
     public Watch watch(String prefix, long fromRevision, WatchHandler handler) {
-        return client.watchOnce(prefix, fromRevision, new Translator(handler))::run;
+        KeySource.Watch watch = new EtcdSource(client, withPrefix(prefix)).watch(fromRevision, new Translator(handler));
+        return new Watch() {
+            @Override
+            public Future<Void> opened() {
+                return Future.fromCompletionStage(watch.opened());
+            }
+
+            @Override
+            public void close() {
+                watch.close();
+            }
+
+            @Override
+            public void abort() {
+                watch.abort();
+            }
+        };
+    }
+
+    private static KeyRange withPrefix(String prefix) {
+        return KeyRange.prefix(ByteString.copyFromUtf8(prefix));
     }
 
     private static <T> Future<T> translated(Future<T> result) {
@@ -115,21 +163,20 @@ public final class EtcdKeyValue implements KeyValue {
         return cause;
     }
 
-    private record Translator(WatchHandler handler) implements WatchListener {
+    private record Translator(WatchHandler handler) implements KeySource.Handler<Event> {
         @Override
-        public void events(long revision, List<Event> events) {
+        public void changes(long revision, List<Event> events) {
             handler.changes(
                     revision, events.stream().map(KeyValueMessages::change).toList());
         }
 
         @Override
-        public void compacted(long compactRevision) {
-            handler.compacted(compactRevision);
-        }
-
-        @Override
         public void closed(Throwable cause) {
-            handler.closed(translate(cause));
+            if (cause instanceof HistoryLostException lost) {
+                handler.compacted(lost.compactRevision());
+            } else {
+                handler.closed(translate(cause));
+            }
         }
     }
 }

@@ -2,6 +2,7 @@ package dev.rollcall.agent.keyvalue;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.store.StoreIds;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.storage.api.Compare;
 import dev.rollcall.storage.api.DeleteRangeRequest;
@@ -27,6 +28,10 @@ final class KeyValueMessages {
                 kv.getCreateRevision(),
                 kv.getModRevision(),
                 kv.getLease());
+    }
+
+    static List<KeyValue.Pair> pairs(List<dev.rollcall.storage.api.KeyValue> kvs) {
+        return kvs.stream().map(KeyValueMessages::pair).toList();
     }
 
     static KeyValue.Change change(Event event) {
@@ -60,9 +65,7 @@ final class KeyValueMessages {
     }
 
     static KeyValue.Listing listing(EtcdClient.Listing listing) {
-        return new KeyValue.Listing(
-                listing.revision(),
-                listing.pairs().stream().map(KeyValueMessages::pair).toList());
+        return new KeyValue.Listing(listing.revision(), pairs(listing.pairs()));
     }
 
     static RangeRequest range(KeyValue.Range range) {
@@ -77,10 +80,15 @@ final class KeyValueMessages {
     }
 
     static KeyValue.Page page(RangeResponse response) {
-        return new KeyValue.Page(
+        return new KeyValue.Page(response.getHeader().getRevision(), pairs(response.getKvsList()), response.getMore());
+    }
+
+    static KeyValue.Sample sample(RangeResponse response) {
+        return new KeyValue.Sample(
+                StoreIds.of(response.getHeader()),
                 response.getHeader().getRevision(),
-                response.getKvsList().stream().map(KeyValueMessages::pair).toList(),
-                response.getMore());
+                response.getCount(),
+                pairs(response.getKvsList()));
     }
 
     private static RequestOp op(KeyValue.Op op) {

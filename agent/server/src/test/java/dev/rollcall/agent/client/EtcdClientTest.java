@@ -18,9 +18,11 @@ import io.vertx.junit5.VertxExtension;
 import io.vertx.junit5.VertxTestContext;
 import java.time.Duration;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -127,6 +129,43 @@ class EtcdClientTest {
         backend.restore(EtcdMethod.WATCH);
         EtcdException cause = server.error(watch::ended);
         assertEquals(EtcdError.COMPACTED.text(), cause.text());
+    }
+
+    @Test
+    void watchFailsIfStoreHasAnotherHistory() {
+        MemoryBackend restored = new MemoryBackend();
+        EtcdClient direct = new EtcdClient(server.vertx(), restored);
+        for (String key : List.of("w/b1", "w/b2", "w/b3")) {
+            ServerFixture.await(direct.put(key, "v"));
+        }
+        Endpoint first = ServerFixture.endpoint(server.serve(backend));
+        Endpoint second = ServerFixture.endpoint(server.serve(restored));
+        Upstream upstream = new Upstream(server.vertx(), List.of(first), ClientOptions.DEFAULT, new Random(1));
+        server.closeLater(upstream::close);
+        List<Event> events = new CopyOnWriteArrayList<>();
+        Watch watch = new EtcdClient(server.vertx(), upstream).watch("w/", events::add);
+        ServerFixture.await(watch.opened());
+        ServerFixture.await(client.put("w/a", "v"));
+        server.until("the event is delivered", () -> events.size() == 1);
+        upstream.setMembers(List.of(first, second));
+        backend.endStreams(EtcdError.NO_LEADER.exception());
+        assertEquals(EtcdError.COMPACTED.text(), server.error(watch::ended).text());
+        assertEquals(1, events.size());
+    }
+
+    @Test
+    void watchesShareOneStream() {
+        List<String> keys = new CopyOnWriteArrayList<>();
+        List<Watch> watches = Stream.of("a", "b", "c")
+                .map(prefix -> client.watch(
+                        prefix, event -> keys.add(event.getKv().getKey().toStringUtf8())))
+                .toList();
+        watches.forEach(watch -> ServerFixture.await(watch.opened()));
+        watches.get(1).close();
+        List.of("b", "a", "c").forEach(key -> ServerFixture.await(client.put(key, "v")));
+        server.until("the events are delivered", () -> keys.containsAll(List.of("a", "c")));
+        assertEquals(2, keys.size());
+        assertEquals(1, backend.executions(EtcdMethod.WATCH));
     }
 
     @Test

@@ -98,7 +98,7 @@ class EtcdKeyValueTest {
             }
         }));
         KeyValue.Listing listing = ServerFixture.await(interrupted.list("p/"));
-        assertEquals(3, pages.get());
+        assertEquals(4, pages.get());
         assertEquals(2_500, listing.pairs().size());
         assertEquals(2, listing.revision());
         assertEquals("p/1500", listing.pairs().get(1_500).key());
@@ -119,6 +119,20 @@ class EtcdKeyValueTest {
         KeyValue.Listing listing = ServerFixture.await(interrupted.list("p/"));
         assertEquals(3, listing.revision());
         assertEquals(1_501, listing.pairs().size());
+    }
+
+    @Test
+    void scanGetsPastValuesThatAreTooLargeToReceive() {
+        fill(100);
+        put("p/0000", "x".repeat(20_000));
+        ClientOptions small = new ClientOptions(2_000, 7_000, 10_000, 100, 500, 3_000, 4_000);
+        Upstream upstream = new Upstream(
+                server.vertx(), List.of(ServerFixture.endpoint(server.serve(backend))), small, new Random(1));
+        server.closeLater(upstream::close);
+        List<List<KeyValue.Pair>> pages = new CopyOnWriteArrayList<>();
+        ServerFixture.await(storeOn(upstream).scan("p/", false, pages::add));
+        assertEquals(List.of(1, 4, 16, 64, 15), pages.stream().map(List::size).toList());
+        assertEquals(new KeyValue.Pair("p/0000", "", 2, 3, 0), pages.get(0).get(0));
     }
 
     @Test

@@ -83,8 +83,12 @@ public final class MemoryStore {
         for (KeyValue kv : state.values()) {
             if (matches(kv.getKey(), request.getKey(), request.getRangeEnd())) {
                 response.setCount(response.getCount() + 1);
+                if (kv.getModRevision() < request.getMinModRevision()) {
+                    continue;
+                }
                 if (request.getLimit() == 0 || response.getKvsCount() < request.getLimit()) {
-                    response.addKvs(kv);
+                    response.addKvs(
+                            request.getKeysOnly() ? kv.toBuilder().clearValue().build() : kv);
                 } else {
                     response.setMore(true);
                 }

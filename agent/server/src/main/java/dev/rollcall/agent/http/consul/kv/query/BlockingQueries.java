@@ -1,14 +1,18 @@
 package dev.rollcall.agent.http.consul.kv.query;
 
 import dev.rollcall.agent.call.Backend;
+import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.common.BlockingQueryLimit;
+import dev.rollcall.agent.store.ContextLoop;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * The queries that wait for a change in the store. Queries for the same keys share one {@link RangeWatch}, which stays open
@@ -25,6 +29,11 @@ public final class BlockingQueries {
     private final BlockingQueryLimit limit;
     /** Confined to {@link #loop}. */
     private final Map<Watched, RangeWatch> watches = new HashMap<>();
+
+    /** The clients that have open watches. The watches of a client share one stream. Confined to {@link #loop}. */
+    private final Map<Backend, Shared> clients = new HashMap<>();
+
+    private record Shared(EtcdClient client, Set<RangeWatch> watches) {}
 
     /** What a watch is for. Clients with different permissions have different backends. */
     private record Watched(Backend backend, List<KeyRange> keys) {}
@@ -62,7 +71,10 @@ public final class BlockingQueries {
             watch = known;
         } else {
             // A watch that began too late serves its own queries until they end.
-            watch = new RangeWatch(vertx, watched.backend(), watched.keys(), waiter.index() + 1);
+            Shared shared = clients.computeIfAbsent(
+                    watched.backend(), backend -> new Shared(new EtcdClient(vertx, backend), new HashSet<>()));
+            watch = new RangeWatch(new ContextLoop(loop), shared.client(), watched.keys(), waiter.index() + 1);
+            shared.watches().add(watch);
             watches.put(watched, watch);
             watch.open();
         }
@@ -90,5 +102,9 @@ public final class BlockingQueries {
     private void close(Watched watched, RangeWatch watch) {
         watch.close();
         watches.remove(watched, watch);
+        Shared shared = clients.get(watched.backend());
+        if (shared != null && shared.watches().remove(watch) && shared.watches().isEmpty()) {
+            clients.remove(watched.backend());
+        }
     }
 }

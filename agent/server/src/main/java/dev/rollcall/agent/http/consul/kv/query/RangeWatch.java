@@ -1,53 +1,36 @@
 package dev.rollcall.agent.http.consul.kv.query;
 
-import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.call.StreamSink;
+import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.client.EtcdSource;
 import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.net.Backoff;
+import dev.rollcall.net.store.EventLoop;
+import dev.rollcall.net.store.KeyMirror;
+import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Event;
-import dev.rollcall.storage.api.WatchCreateRequest;
-import dev.rollcall.storage.api.WatchRequest;
-import dev.rollcall.storage.api.WatchResponse;
-import io.vertx.core.Vertx;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Random;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Watches key ranges on one stream and ends the {@link Waiter}s that wait for a change. Only the revision of the last change
- * matters, not the events. Reconnects after an error. Confined to one event loop.
+ * Watches key ranges and ends the {@link Waiter}s that wait for a change. Only the revision of the last change matters, not
+ * the events. Confined to one event loop.
  */
 final class RangeWatch {
-    /** With a leader, because a partitioned member would stay silent. */
-    private static final CallContext REQUIRE_LEADER = new CallContext(true, null, 0, CallContext.INTERNAL.remote());
-
-    private static final long FIRST_BACKOFF_MS = 50;
-    private static final long MAX_BACKOFF_MS = 2_000;
-
-    private final Vertx vertx;
-    private final Backend backend;
-    private final List<KeyRange> ranges;
+    private final List<KeyMirror<Event>> mirrors;
     private final long firstRevision;
-    private final Backoff backoff = new Backoff(FIRST_BACKOFF_MS, MAX_BACKOFF_MS, new Random());
     private final Set<Waiter> waiters = new HashSet<>();
     private long lastChange;
     private long uses;
-    private @Nullable Events events;
     private boolean ended;
 
     /** @param firstRevision revision from which on changes are reported */
-    RangeWatch(Vertx vertx, Backend backend, List<KeyRange> ranges, long firstRevision) {
-        this.vertx = vertx;
-        this.backend = backend;
-        this.ranges = ranges;
+    RangeWatch(EventLoop loop, EtcdClient client, List<KeyRange> ranges, long firstRevision) {
         this.firstRevision = firstRevision;
+        this.mirrors = ranges.stream()
+                .map(range ->
+                        KeyMirror.ofChanges(loop, new EtcdSource(client, range), new Changes(), firstRevision - 1))
+                .toList();
     }
 
     /** Whether the watch reports all changes after a revision. */
@@ -82,12 +65,7 @@ final class RangeWatch {
     }
 
     void open() {
-        if (ended) {
-            return;
-        }
-        Events opened = new Events();
-        events = opened;
-        opened.open();
+        mirrors.forEach(KeyMirror::start);
     }
 
     /** Cancels the watch and ends all waits as if there had been a change. */
@@ -96,95 +74,47 @@ final class RangeWatch {
             return;
         }
         ended = true;
-        Events open = events;
-        if (open != null) {
-            open.cancel();
-        }
+        mirrors.forEach(KeyMirror::close);
         List.copyOf(waiters).forEach(waiter -> waiter.end(true));
     }
 
-    private void changed(long revision) {
-        lastChange = Math.max(lastChange, revision);
-        for (Waiter waiter : List.copyOf(waiters)) {
-            if (lastChange > waiter.index()) {
-                waiter.end(true);
+    /** Closes the watch if it may have missed a change. The queries then read the keys and get them, or the error. */
+    private final class Changes implements KeyMirror.Listener<Event> {
+        private boolean watched;
+
+        @Override
+        public void changed(long revision, List<Event> events) {
+            if (events.isEmpty()) {
+                return;
+            }
+            lastChange = Math.max(lastChange, revision);
+            for (Waiter waiter : List.copyOf(waiters)) {
+                if (lastChange > waiter.index()) {
+                    waiter.end(true);
+                }
             }
         }
-    }
 
-    private void receive(WatchResponse response) {
-        if (response.getCanceled()) {
-            // The revision is compacted, or the watch is refused. The query reads the keys and gets them, or the error.
-            close();
-        } else if (response.getCreated()) {
-            backoff.reset();
-            if (response.getHeader().getRevision() < firstRevision - 1) {
-                // The client has seen a revision of another store, or of this one before it was restored.
+        @Override
+        public void watching(boolean identified) {
+            if (watched && !identified) {
                 close();
             }
-        } else {
-            long last = 0;
-            for (Event event : response.getEventsList()) {
-                last = Math.max(last, event.getKv().getModRevision());
-            }
-            changed(last);
-        }
-    }
-
-    /** One stream. After its end or a cancellation it is ignored. */
-    private final class Events implements StreamSink {
-        private @Nullable StreamCall stream;
-
-        void open() {
-            StreamCall opened = backend.open(EtcdMethod.WATCH, REQUIRE_LEADER, this);
-            if (events != this) {
-                return;
-            }
-            stream = opened;
-            long from = Math.max(firstRevision, lastChange + 1);
-            for (KeyRange range : ranges) {
-                opened.message(WatchRequest.newBuilder()
-                        .setCreateRequest(WatchCreateRequest.newBuilder()
-                                .setKey(range.start())
-                                .setRangeEnd(range.end())
-                                .setStartRevision(from)
-                                .setFragment(true))
-                        .build()
-                        .toByteArray());
-            }
-        }
-
-        void cancel() {
-            StreamCall open = stream;
-            events = null;
-            if (open != null) {
-                open.cancel();
-            }
+            watched = true;
         }
 
         @Override
-        public void send(byte[] message) {
-            if (events != this) {
-                return;
-            }
-            try {
-                receive(WatchResponse.parseFrom(message));
-            } catch (InvalidProtocolBufferException malformed) {
-                cancel();
-                reopenLater();
-            }
+        public void lost(String reason) {
+            close();
         }
 
         @Override
-        public void end(@Nullable EtcdException error) {
-            if (events == this) {
-                events = null;
-                reopenLater();
+        public void failed(Throwable cause) {
+            if (cause instanceof EtcdException error
+                    && error.code() != EtcdError.NO_LEADER.code()
+                    && error.code() != EtcdError.TOO_MANY_REQUESTS.code()) {
+                close();
             }
-        }
-
-        private void reopenLater() {
-            vertx.setTimer(backoff.nextDelayMs(), id -> RangeWatch.this.open());
         }
     }
 }

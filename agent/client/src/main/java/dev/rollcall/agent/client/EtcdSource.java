@@ -1,0 +1,100 @@
+package dev.rollcall.agent.client;
+
+import com.google.protobuf.ByteString;
+import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.store.StoreIds;
+import dev.rollcall.net.store.HistoryLostException;
+import dev.rollcall.net.store.KeySource;
+import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.Event;
+import dev.rollcall.storage.api.KeyValue;
+import dev.rollcall.storage.api.RangeRequest;
+import dev.rollcall.storage.api.RangeResponse;
+import io.vertx.core.Future;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.apiguardian.api.API;
+
+/** A key range of an {@link EtcdClient} as the source of a mirror. */
+@API(status = API.Status.INTERNAL)
+public record EtcdSource(EtcdClient client, KeyRange range) implements KeySource<Event> {
+    @Override
+    public CompletionStage<Long> list(Consumer<List<Event>> pages) {
+        return new RangeScan(client, true)
+                .all(
+                        range,
+                        false,
+                        page -> pages.accept(page.stream()
+                                .map(pair -> Event.newBuilder().setKv(pair).build())
+                                .toList()))
+                .toCompletionStage();
+    }
+
+    @Override
+    public CompletionStage<Sample> sample(Query query) {
+        String key = query.key();
+        KeyRange read = key == null
+                ? range
+                : KeyRange.key(key.isEmpty() ? range.start() : ByteString.copyFrom(key, StandardCharsets.ISO_8859_1));
+        RangeRequest.Builder request = RangeRequest.newBuilder()
+                .setKey(read.start())
+                .setRangeEnd(read.end())
+                .setRevision(query.revision())
+                .setMinModRevision(query.minModRevision())
+                .setLimit(query.limit());
+        return client.call(EtcdMethod.RANGE, StoreIds.ask(request).build(), RangeResponse.parser())
+                .map(response -> new Sample(
+                        StoreIds.of(response.getHeader()),
+                        response.getHeader().getRevision(),
+                        response.getCount(),
+                        response.getKvsList().stream().map(EtcdSource::version).toList()))
+                .recover(cause -> Future.failedFuture(classify(cause)))
+                .toCompletionStage();
+    }
+
+    private static Throwable classify(Throwable cause) {
+        boolean unavailable = cause instanceof EtcdException error && error.code() == EtcdError.COMPACTED.code();
+        return unavailable || RangeScan.isTooLarge(cause)
+                ? new HistoryLostException(String.valueOf(cause.getMessage()))
+                : cause;
+    }
+
+    @Override
+    public Watch watch(long fromRevision, Handler<Event> handler) {
+        return client.watchOnce(range, fromRevision, new WatchListener() {
+            @Override
+            public void events(long revision, List<Event> events) {
+                handler.changes(revision, events);
+            }
+
+            @Override
+            public void compacted(long compactRevision) {
+                handler.closed(new HistoryLostException(EtcdError.COMPACTED.text(), compactRevision));
+            }
+
+            @Override
+            public void closed(Throwable cause) {
+                handler.closed(classify(cause));
+            }
+        });
+    }
+
+    @Override
+    public Version version(Event change) {
+        return version(change.getKv());
+    }
+
+    /** The key has one character for each byte, because it need not be text. */
+    private static Version version(KeyValue pair) {
+        return new Version(
+                pair.getKey().toString(StandardCharsets.ISO_8859_1),
+                pair.getCreateRevision(),
+                pair.getModRevision(),
+                pair.getLease(),
+                pair.getValue().hashCode(),
+                pair.getValue().size());
+    }
+}

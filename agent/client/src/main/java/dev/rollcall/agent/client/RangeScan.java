@@ -1,0 +1,92 @@
+package dev.rollcall.agent.client;
+
+import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.KeyValue;
+import dev.rollcall.storage.api.RangeRequest;
+import dev.rollcall.storage.api.RangeResponse;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.List;
+import java.util.function.Consumer;
+import org.apiguardian.api.API;
+
+/** Reads a key range in pages, all at the revision of the first one. The size of a page decides how many keys the next has. */
+@API(status = API.Status.INTERNAL)
+public final class RangeScan {
+    private static final int FIRST_PAGE_KEYS = 256;
+    private static final int MAX_PAGE_KEYS = 1_000;
+    private static final int PAGE_BYTES = 512 << 10;
+    private static final int RESOURCE_EXHAUSTED = 8;
+
+    private final EtcdClient client;
+    private final boolean omitsLargeValues;
+
+    /** @param omitsLargeValues whether a value that is too large to receive is left empty, instead of failing the read */
+    public RangeScan(EtcdClient client, boolean omitsLargeValues) {
+        this.client = client;
+        this.omitsLargeValues = omitsLargeValues;
+    }
+
+    /** Whether a response was refused because of its size, so that the same request would fail again. */
+    public static boolean isTooLarge(Throwable cause) {
+        return cause instanceof EtcdException error
+                && error.code() == RESOURCE_EXHAUSTED
+                && !error.text().equals(EtcdError.TOO_MANY_REQUESTS.text());
+    }
+
+    /**
+     * Reads all keys of a range, and returns the revision at which they were read.
+     *
+     * @param serializable whether to read from one member without contacting the quorum
+     */
+    public Future<Long> all(KeyRange range, boolean serializable, Consumer<List<KeyValue>> pages) {
+        Promise<Long> done = Promise.promise();
+        next(
+                RangeRequest.newBuilder()
+                        .setKey(range.start())
+                        .setRangeEnd(range.end())
+                        .setLimit(FIRST_PAGE_KEYS)
+                        .setSerializable(serializable)
+                        .build(),
+                pages,
+                done);
+        return done.future();
+    }
+
+    private void next(RangeRequest request, Consumer<List<KeyValue>> pages, Promise<Long> done) {
+        page(request).onFailure(done::fail).onSuccess(page -> {
+            long revision = request.getRevision() == 0 ? page.getHeader().getRevision() : request.getRevision();
+            int keys = page.getKvsCount();
+            pages.accept(page.getKvsList());
+            if (!page.getMore() || keys == 0) {
+                done.complete(revision);
+                return;
+            }
+            long fitting = (long) keys * PAGE_BYTES / page.getSerializedSize();
+            next(
+                    request.toBuilder()
+                            .setKey(KeyRange.after(page.getKvs(keys - 1).getKey()))
+                            .setRevision(revision)
+                            .setLimit(Math.max(1, Math.min(fitting, Math.min(MAX_PAGE_KEYS, keys * 4L))))
+                            .build(),
+                    pages,
+                    done);
+        });
+    }
+
+    /** Reads one page. It has fewer keys than the limit of the request if they are too large. */
+    public Future<RangeResponse> page(RangeRequest request) {
+        return client.call(EtcdMethod.RANGE, request, RangeResponse.parser()).recover(cause -> {
+            if (cause instanceof EtcdException error && error.code() == RESOURCE_EXHAUSTED && request.getLimit() > 1) {
+                return page(request.toBuilder()
+                        .setLimit(Math.max(1, request.getLimit() / 4))
+                        .build());
+            }
+            return omitsLargeValues && isTooLarge(cause) && !request.getKeysOnly()
+                    ? page(request.toBuilder().setKeysOnly(true).build())
+                    : Future.failedFuture(cause);
+        });
+    }
+}

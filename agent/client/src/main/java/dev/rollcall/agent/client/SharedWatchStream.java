@@ -1,0 +1,173 @@
+package dev.rollcall.agent.client;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.call.Backend;
+import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.call.StreamCall;
+import dev.rollcall.agent.call.StreamSink;
+import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.WatchCancelRequest;
+import dev.rollcall.storage.api.WatchRequest;
+import dev.rollcall.storage.api.WatchResponse;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One Watch call that carries many watches. It ends with its last watch, and all watches end with it. Confined to one event
+ * loop.
+ */
+final class SharedWatchStream implements StreamSink {
+    /** With a leader, because a partitioned member would stay silent. */
+    private static final CallContext REQUIRE_LEADER = CallContext.internal(true, 0);
+
+    private static final int INTERNAL = 13;
+    private static final int UNAVAILABLE = 14;
+    private static final long NO_ID = -1;
+
+    private final Backend backend;
+    private final Set<Slot> slots = new LinkedHashSet<>();
+    /** The server responds to requests in order, and a refusal has no watch id. */
+    private final Deque<Slot> creating = new ArrayDeque<>();
+
+    private final Map<Long, Slot> created = new HashMap<>();
+    private @Nullable StreamCall stream;
+    private boolean ended;
+
+    SharedWatchStream(Backend backend) {
+        this.backend = backend;
+    }
+
+    boolean isEnded() {
+        return ended;
+    }
+
+    /** Returns the call of a watch, which takes one message: the request that creates it. */
+    StreamCall add(ClientWatchStream watch) {
+        Slot slot = new Slot(watch);
+        slots.add(slot);
+        if (stream == null) {
+            stream = backend.open(EtcdMethod.WATCH, REQUIRE_LEADER, this);
+        }
+        return slot;
+    }
+
+    /** Closes all watches; their listeners are not called any more. */
+    void close() {
+        List.copyOf(slots).forEach(slot -> slot.watch.close());
+    }
+
+    /** Closes a watch. If it is open on this stream, the others end with an error after which they can be opened again. */
+    void abort(ClientWatchStream watch) {
+        boolean open = slots.stream().anyMatch(slot -> slot.watch == watch);
+        watch.close();
+        if (open) {
+            abort();
+        }
+    }
+
+    private void abort() {
+        abort(new EtcdException(UNAVAILABLE, "rollcall: the watch stream was reset"));
+    }
+
+    private void abort(EtcdException error) {
+        StreamCall open = stream;
+        if (!ended && open != null) {
+            open.cancel();
+        }
+        end(error);
+    }
+
+    @Override
+    public void send(byte[] message) {
+        if (ended) {
+            return;
+        }
+        try {
+            receive(WatchResponse.parseFrom(message));
+        } catch (InvalidProtocolBufferException e) {
+            abort(new EtcdException(INTERNAL, "invalid watch response: " + e.getMessage()));
+        }
+    }
+
+    private void receive(WatchResponse response) {
+        Slot slot = response.getCreated() ? creating.poll() : created.get(response.getWatchId());
+        if (slot == null) {
+            return;
+        }
+        if (response.getCanceled()) {
+            created.remove(slot.id);
+            slot.id = NO_ID;
+        } else if (response.getCreated()) {
+            slot.id = response.getWatchId();
+            created.put(slot.id, slot);
+        }
+        if (slots.contains(slot)) {
+            slot.watch.receive(response);
+        } else {
+            slot.cancelAtServer();
+        }
+        if (AuthenticatedBackend.needsLogin(response.getCancelReason())) {
+            // A stream keeps the token with which it was opened, so it would refuse every further watch.
+            abort();
+        }
+    }
+
+    @Override
+    public void end(@Nullable EtcdException error) {
+        ended = true;
+        List<Slot> open = List.copyOf(slots);
+        slots.clear();
+        open.forEach(slot -> slot.watch.end(error));
+    }
+
+    private void write(byte[] message) {
+        StreamCall open = stream;
+        if (!ended && open != null) {
+            open.message(message);
+        }
+    }
+
+    private final class Slot implements StreamCall {
+        private final ClientWatchStream watch;
+        private long id = NO_ID;
+
+        private Slot(ClientWatchStream watch) {
+            this.watch = watch;
+        }
+
+        @Override
+        public void message(byte[] create) {
+            creating.add(this);
+            write(create);
+        }
+
+        @Override
+        public void halfClose() {}
+
+        @Override
+        public void cancel() {
+            slots.remove(this);
+            if (slots.isEmpty()) {
+                abort();
+            } else {
+                cancelAtServer();
+            }
+        }
+
+        private void cancelAtServer() {
+            if (created.remove(id) != null) {
+                write(WatchRequest.newBuilder()
+                        .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(id))
+                        .build()
+                        .toByteArray());
+            }
+        }
+    }
+}

@@ -1,0 +1,7 @@
+/** Follows keys and renews leases of a store with revisions, through any client of it. */
+@NullMarked
+@API(status = API.Status.INTERNAL)
+package dev.rollcall.net.store;
+
+import org.apiguardian.api.API;
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,155 @@
+package dev.rollcall.registry.mirror;
+
+import dev.rollcall.net.store.HistoryLostException;
+import dev.rollcall.net.store.KeySource;
+import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValue.Change;
+import dev.rollcall.registry.port.KeyValue.Get;
+import dev.rollcall.registry.port.KeyValue.Op;
+import dev.rollcall.registry.port.KeyValue.Pair;
+import dev.rollcall.registry.port.KeyValue.Range;
+import dev.rollcall.registry.port.KeyValue.TxnResult;
+import dev.rollcall.registry.port.KeyValueException;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+
+/** Keys of a {@link KeyValue} as the source of a mirror: all with a prefix, or a few single ones. */
+public final class StoreSource implements KeySource<Change> {
+    private static final int UNIMPLEMENTED = 12;
+
+    private final KeyValue store;
+    private final List<String> keys;
+    private final boolean prefix;
+
+    private StoreSource(KeyValue store, List<String> keys, boolean prefix) {
+        this.store = store;
+        this.keys = keys;
+        this.prefix = prefix;
+    }
+
+    /** @param prefix ends with an ASCII character */
+    public static StoreSource ofPrefix(KeyValue store, String prefix) {
+        return new StoreSource(store, List.of(prefix), true);
+    }
+
+    /** The keys are read together, but the changes of different keys may arrive in any order. */
+    public static StoreSource ofKeys(KeyValue store, List<String> keys) {
+        return new StoreSource(store, List.copyOf(keys), false);
+    }
+
+    @Override
+    public CompletionStage<Long> list(Consumer<List<Change>> pages) {
+        Consumer<List<Pair>> pairs = page ->
+                pages.accept(page.stream().map(pair -> new Change(pair, false)).toList());
+        Future<Long> revision = prefix
+                ? store.scan(keys.get(0), false, pairs).map(KeyValue.Scan::revision)
+                : get().map(result -> {
+                    pairs.accept(result.found());
+                    return result.revision();
+                });
+        return revision.toCompletionStage();
+    }
+
+    private Future<TxnResult> get() {
+        return store.txn(List.of(), keys.stream().<Op>map(Get::new).toList(), List.of());
+    }
+
+    @Override
+    public CompletionStage<Sample> sample(Query query) {
+        String key = query.key();
+        String from = key == null || key.isEmpty() ? keys.get(0) : key;
+        int last = from.length() - 1;
+        String to = key == null ? from.substring(0, last) + (char) (from.charAt(last) + 1) : from + '\0';
+        return store.sample(new Range(from, to, query.limit(), false, query.revision(), false), query.minModRevision())
+                .map(sample -> new Sample(
+                        sample.storeId(),
+                        sample.revision(),
+                        sample.keys(),
+                        sample.pairs().stream()
+                                .map(pair -> version(new Change(pair, false)))
+                                .toList()))
+                .recover(this::withoutSample)
+                .toCompletionStage();
+    }
+
+    private Future<Sample> withoutSample(Throwable cause) {
+        if (cause instanceof KeyValueException refused && refused.code() == UNIMPLEMENTED) {
+            return get().map(result -> new Sample(0, result.revision(), Sample.UNKNOWN, List.of()));
+        }
+        return Future.failedFuture(
+                cause instanceof KeyValueException refused && refused.isCompacted()
+                        ? new HistoryLostException(String.valueOf(cause.getMessage()))
+                        : cause);
+    }
+
+    @Override
+    public Watch watch(long fromRevision, Handler<Change> handler) {
+        List<KeyValue.Watch> watches = keys.stream()
+                .map(key -> store.watch(key, fromRevision, new Events(key, handler)))
+                .toList();
+        return new Watch() {
+            @Override
+            public CompletionStage<Void> opened() {
+                return Future.all(watches.stream().map(KeyValue.Watch::opened).toList())
+                        .<Void>mapEmpty()
+                        .toCompletionStage();
+            }
+
+            @Override
+            public void close() {
+                watches.forEach(KeyValue.Watch::close);
+            }
+
+            @Override
+            public void abort() {
+                watches.forEach(KeyValue.Watch::abort);
+            }
+        };
+    }
+
+    @Override
+    public Version version(Change change) {
+        Pair pair = change.pair();
+        return new Version(
+                pair.key(),
+                change.deleted() ? 0 : pair.createRevision(),
+                pair.modRevision(),
+                pair.lease(),
+                pair.value().hashCode(),
+                pair.value().length());
+    }
+
+    private final class Events implements KeyValue.WatchHandler {
+        private final String key;
+        private final Handler<Change> handler;
+
+        private Events(String key, Handler<Change> handler) {
+            this.key = key;
+            this.handler = handler;
+        }
+
+        /** Each watch is on a prefix, so that of a single key also delivers longer keys. */
+        @Override
+        public void changes(long revision, List<Change> changes) {
+            handler.changes(
+                    revision,
+                    prefix
+                            ? changes
+                            : changes.stream()
+                                    .filter(change -> change.pair().key().equals(key))
+                                    .toList());
+        }
+
+        @Override
+        public void compacted(long compactRevision) {
+            handler.closed(new HistoryLostException("the missed changes are no longer available"));
+        }
+
+        @Override
+        public void closed(Throwable cause) {
+            handler.closed(cause);
+        }
+    }
+}

@@ -1,0 +1,268 @@
+package dev.rollcall.registry.mirror;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.net.store.EventLoop;
+import dev.rollcall.net.store.KeyMirror;
+import dev.rollcall.net.store.LeaseKeeper;
+import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.port.KeyValue.Change;
+import io.vertx.core.Vertx;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+
+/** A mirror and a lease keeper on the in-memory store, with a virtual clock. */
+class KeyMirrorTest {
+    private static final Vertx VERTX = Vertx.vertx();
+
+    private final VirtualLoop loop = new VirtualLoop();
+    private final InMemoryKeyValue store = new InMemoryKeyValue(VERTX, () -> Runnable::run);
+    private final Content content = new Content();
+    private final KeyMirror<Change> mirror =
+            KeyMirror.ofRange(loop, StoreSource.ofPrefix(store, "k/"), content, content::load);
+
+    @AfterAll
+    static void close() {
+        Await.value(VERTX.close());
+    }
+
+    @Test
+    void noticesOtherValueAtTheSameKeyAndRevision() {
+        Runnable backup = store.backup();
+        store.put("k/a", "lost");
+        store.put("k/b", "same");
+        start();
+        store.restore(backup);
+        store.put("k/a", "new");
+        store.put("k/b", "same");
+        store.put("k/c", "later");
+        loop.pass(1_000);
+        assertEquals(Map.of("k/a", "new", "k/b", "same", "k/c", "later"), content.values);
+        assertEquals(List.of(), content.events, "no change of the other history is added to the old content");
+    }
+
+    @Test
+    void noticesOldKeyThatOnlyTheOtherHistoryHasChangedOrDeleted() {
+        fill(1_000);
+        for (Runnable change : List.<Runnable>of(() -> store.put("k/0", "new"), () -> store.delete("k/1"))) {
+            Runnable backup = store.backup();
+            store.put("other", "x");
+            start();
+            store.restore(backup);
+            change.run();
+            loop.pass(4_000);
+        }
+        assertEquals("new", content.values.get("k/0"));
+        assertNull(content.values.get("k/1"));
+    }
+
+    @Test
+    void noticesRestoreBetweenListAndWatch() {
+        Runnable backup = store.backup();
+        store.put("k/a", "lost");
+        mirror.start();
+        store.restore(backup);
+        store.put("k/b", "new");
+        loop.pass(1_000);
+        assertEquals(Map.of("k/b", "new"), content.values);
+    }
+
+    @Test
+    void noticesOtherIdWithoutKnowingAnyKey() {
+        store.identified();
+        Runnable backup = store.backup();
+        store.put("other", "x");
+        KeyMirror.ofChanges(loop, StoreSource.ofPrefix(store, "k/"), content, store.revision())
+                .start();
+        loop.pass(1);
+        store.restore(backup);
+        store.put("k/a", "missed");
+        loop.pass(1_000);
+        assertEquals(1, content.losses);
+        assertEquals(0, store.openWatches());
+    }
+
+    @Test
+    void resumesWithTwoSmallReadsAndMissesNoChange() {
+        fill(1_000);
+        start();
+        int samples = store.samples();
+        store.dropWatches();
+        store.put("k/new", "v");
+        store.delete("k/new");
+        loop.pass(1_000);
+        assertEquals(List.of("k/new", "k/new"), content.events);
+        assertEquals(1, store.listings());
+        assertEquals(samples + 2, store.samples());
+    }
+
+    @Test
+    void quietRangeSurvivesCompaction() {
+        fill(3);
+        start();
+        store.put("other", "1");
+        store.put("other", "2");
+        loop.pass(6_000);
+        store.compact();
+        store.dropWatches();
+        loop.pass(1_000);
+        assertEquals(1, store.openWatches());
+        assertEquals(1, store.listings());
+    }
+
+    @Test
+    void eventThatWaitedInPausedProcessDoesNotResetAge() {
+        start();
+        store.put("k/a", "before the pause");
+        store.down(true);
+        loop.pause(60_000);
+        loop.pass(0);
+        assertEquals(List.of("k/a"), content.events);
+        assertTrue(mirror.ageMs() >= 60_000, "age " + mirror.ageMs());
+        store.down(false);
+        loop.pass(1_000);
+        assertTrue(mirror.ageMs() <= 1_000, "age " + mirror.ageMs());
+    }
+
+    @Test
+    void silentWatchAgesAndIsOpenedAgain() {
+        fill(3);
+        start();
+        store.silenceWatches();
+        store.delete("k/0");
+        loop.pass(9_000);
+        assertTrue(mirror.ageMs() >= 9_000, "age " + mirror.ageMs());
+        loop.pass(3_000);
+        assertEquals(List.of("k/0"), content.events);
+        assertTrue(mirror.ageMs() <= 5_000, "age " + mirror.ageMs());
+    }
+
+    @Test
+    void leaseIsRenewedSoonAfterFailureAndItsLossIsReportedOnce() {
+        long lease = store.grant(12).result().leaseId();
+        new LeaseKeeper(loop, 12, () -> store.renew(lease).toCompletionStage(), () -> content.losses++).start();
+        store.down(true);
+        loop.pass(4_000);
+        store.down(false);
+        loop.pass(1_000);
+        assertEquals(1, store.renewals(lease));
+        store.expire(lease);
+        loop.pass(60_000);
+        assertEquals(2, store.renewals(lease));
+        assertEquals(1, content.losses);
+    }
+
+    private void start() {
+        mirror.start();
+        loop.pass(1);
+        assertEquals(1, store.openWatches());
+    }
+
+    private void fill(int keys) {
+        for (int i = 0; i < keys; i++) {
+            store.put("k/" + i, "v");
+        }
+    }
+
+    private static final class Content implements KeyMirror.Listener<Change> {
+        final Map<String, String> values = new TreeMap<>();
+        final List<String> events = new ArrayList<>();
+        int losses;
+
+        KeyMirror.Load<Change> load() {
+            List<Change> listed = new ArrayList<>();
+            return new KeyMirror.Load<>() {
+                @Override
+                public void add(List<Change> page) {
+                    listed.addAll(page);
+                }
+
+                @Override
+                public void complete(long revision) {
+                    values.clear();
+                    listed.forEach(Content.this::apply);
+                }
+            };
+        }
+
+        @Override
+        public void changed(long revision, List<Change> changes) {
+            changes.forEach(this::apply);
+            changes.forEach(change -> events.add(change.pair().key()));
+        }
+
+        private void apply(Change change) {
+            if (change.deleted()) {
+                values.remove(change.pair().key());
+            } else {
+                values.put(change.pair().key(), change.pair().value());
+            }
+        }
+
+        @Override
+        public void lost(String reason) {
+            losses++;
+        }
+    }
+
+    private static final class VirtualLoop implements EventLoop {
+        private record Task(long dueMs, long id, Runnable action) {}
+
+        private final PriorityQueue<Task> tasks =
+                new PriorityQueue<>(Comparator.comparingLong(Task::dueMs).thenComparingLong(Task::id));
+        private final Random random = new Random(1);
+        private long nowMs;
+        private long lastId;
+
+        void pass(long ms) {
+            long endMs = nowMs + ms;
+            while (!tasks.isEmpty() && tasks.element().dueMs() <= endMs) {
+                Task task = tasks.remove();
+                nowMs = Math.max(nowMs, task.dueMs());
+                task.action().run();
+            }
+            nowMs = endMs;
+        }
+
+        void pause(long ms) {
+            nowMs += ms;
+        }
+
+        @Override
+        public void run(Runnable task) {
+            after(0, task);
+        }
+
+        @Override
+        public long after(long delayMs, Runnable task) {
+            tasks.add(new Task(nowMs + delayMs, ++lastId, task));
+            return lastId;
+        }
+
+        @Override
+        public void cancel(long timerId) {
+            tasks.removeIf(task -> task.id() == timerId);
+        }
+
+        @Override
+        public long nanoTime() {
+            return nowMs * 1_000_000;
+        }
+
+        @Override
+        public RandomGenerator random() {
+            return random;
+        }
+    }
+}
