@@ -23,6 +23,7 @@ import io.vertx.grpc.common.ServiceMethod;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Function;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -200,7 +201,17 @@ final class EndpointConnector {
                     GrpcCall.discard(request); // it only opens the connection
                     return new Connection(client, GrpcClient.client(vertx, client), address, request.connection());
                 })
-                .onFailure(e -> client.close());
+                .onFailure(e -> client.close())
+                .recover(cause -> Future.failedFuture(explained(cause)));
+    }
+
+    /** With TLS 1.3, the alert for a refused client certificate arrives after the handshake, and Vert.x drops it. */
+    private Throwable explained(Throwable cause) {
+        return endpoint.tls() && "Connection was closed".equals(cause.getMessage())
+                ? new SSLException(
+                        "the server closed the connection after the handshake, as it does if the client certificate is"
+                                + " missing or signed by an unknown authority; its log has the reason")
+                : cause;
     }
 
     /** Creates a client that connects to this address only. */
