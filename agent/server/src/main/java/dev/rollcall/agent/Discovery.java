@@ -25,6 +25,7 @@ import dev.rollcall.registry.history.History;
 import dev.rollcall.registry.local.LocalServicesOptions;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.port.HostLookup;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Vertx;
@@ -118,7 +119,7 @@ final class Discovery {
         return Registry.create(
                 vertx,
                 store,
-                HostResolver.ofChecks(vertx, checks(config) + RUNTIME_CHECKS)::resolve,
+                HostLookup.ofAll(HostResolver.ofChecks(vertx, checks(config) + RUNTIME_CHECKS)::resolveAll),
                 new AgentIdentity(config.identity().agentId(), System.currentTimeMillis()),
                 new LocalServicesOptions(
                         config.discovery().services(),

@@ -15,6 +15,7 @@ import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.SocketAddress;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -34,10 +35,9 @@ final class CheckConnections {
     private final Clients trustingAll;
 
     /** One client for each protocol. */
-    private record Clients(HttpClientAgent http, HttpClientAgent http2, NetClient tcp) {
+    private record Clients(HttpClientAgent http2, NetClient tcp) {
         private static Clients create(EventLoopExecutor loop) {
             return new Clients(
-                    loop.vertx().createHttpClient(new HttpClientOptions().setKeepAlive(false)),
                     loop.vertx()
                             .createHttpClient(new HttpClientOptions()
                                     .setProtocolVersion(HttpVersion.HTTP_2)
@@ -47,7 +47,6 @@ final class CheckConnections {
         }
 
         private void close() {
-            http.close();
             http2.close();
             tcp.close();
         }
@@ -68,11 +67,11 @@ final class CheckConnections {
     /**
      * Where a probe connects to.
      *
-     * @param host name in the certificate and the Host header
+     * @param host name in the certificate
      * @param tls null for a connection without TLS
      */
     record Target(
-            SocketAddress address,
+            List<SocketAddress> addresses,
             String host,
             int port,
             @Nullable Tls tls) {}
@@ -84,56 +83,67 @@ final class CheckConnections {
      */
     Future<Target> resolve(String host, int port, @Nullable CheckTlsOptions tls, long timeoutMs) {
         return resolver.resolve(host, port, timeoutMs)
-                .compose(address -> tls == null
-                        ? Future.succeededFuture(new Target(address, host, port, null))
-                        : tls.current().map(current -> new Target(address, host, port, current)));
+                .compose(addresses -> tls == null
+                        ? Future.succeededFuture(new Target(addresses, host, port, null))
+                        : tls.current().map(current -> new Target(addresses, tls.serverName(host), port, current)));
     }
 
-    /** Opens an HTTP connection, and closes it after the exchange or the timeout. */
-    <T> Future<T> http(
-            Target target, boolean http2, long timeoutMs, Function<HttpClientConnection, Future<T>> exchange) {
+    /** Opens an HTTP/2 connection, and closes it after the exchange or the timeout. */
+    <T> Future<T> http2(Target target, long timeoutMs, Function<HttpClientConnection, Future<T>> exchange) {
         Tls tls = target.tls();
         HttpConnectOptions options = new HttpConnectOptions()
-                .setServer(target.address())
                 .setHost(target.host())
                 .setPort(target.port())
                 .setSsl(tls != null)
                 .setConnectTimeout(connectTimeoutMs(timeoutMs));
         if (tls != null) {
-            options.setSslOptions(tls.options().copy().setUseAlpn(http2));
+            options.setSslOptions(tls.options().copy().setUseAlpn(true));
         }
-        Clients clients = clients(tls);
         return use(
-                (http2 ? clients.http2() : clients.http()).connect(options),
+                target,
+                address -> clients(tls).http2().connect(new HttpConnectOptions(options).setServer(address)),
                 HttpClientConnection::close,
                 timeoutMs,
                 exchange);
     }
 
-    /** Opens a TCP connection and closes it. */
-    Future<Void> tcp(Target target, long timeoutMs) {
+    /** Opens a TCP connection, and closes it after the exchange or the timeout. */
+    <T> Future<T> tcp(Target target, long timeoutMs, Function<NetSocket, Future<T>> exchange) {
         Tls tls = target.tls();
         ConnectOptions options = new ConnectOptions()
-                .setRemoteAddress(target.address())
                 .setHost(target.host())
                 .setPort(target.port())
                 .setSsl(tls != null)
                 .setTimeout(connectTimeoutMs(timeoutMs));
         if (tls != null) {
             options.setSslOptions(tls.options());
+            // The JDK sends a host as the server name only if it has a dot.
+            if (target.host().matches("[A-Za-z0-9-]+")) {
+                options.setSniServerName(target.host());
+            }
         }
         return use(
-                clients(tls).tcp().connect(options), NetSocket::close, timeoutMs, ignored -> Future.succeededFuture());
+                target,
+                address -> clients(tls).tcp().connect(new ConnectOptions(options).setRemoteAddress(address)),
+                NetSocket::close,
+                timeoutMs,
+                exchange);
     }
 
     private <C, T> Future<T> use(
-            Future<C> connecting, Consumer<C> close, long timeoutMs, Function<C, Future<T>> exchange) {
+            Target target,
+            Function<SocketAddress, Future<C>> connect,
+            Consumer<C> close,
+            long timeoutMs,
+            Function<C, Future<T>> exchange) {
         Promise<Void> finished = Promise.promise();
-        Future<T> result = connecting.compose(connection -> {
-            // Set first, because a connection opened after the timeout is closed immediately.
-            finished.future().onComplete(ignored -> close.accept(connection));
-            return exchange.apply(connection);
-        });
+        Future<T> result = new ConnectionRace<>(loop, target.addresses(), connect, close)
+                .run()
+                .compose(connection -> {
+                    // Set first, because a connection opened after the timeout is closed immediately.
+                    finished.future().onComplete(ignored -> close.accept(connection));
+                    return exchange.apply(connection);
+                });
         return StallAwareTimeout.of(loop, timeoutMs, result).onComplete(ignored -> finished.tryComplete());
     }
 

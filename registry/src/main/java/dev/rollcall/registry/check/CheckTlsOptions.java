@@ -41,6 +41,12 @@ final class CheckTlsOptions {
         return readOptions().map(current -> new CheckConnections.Tls(current, tls.verify()));
     }
 
+    /** Returns the name that the certificate of a host must have. */
+    String serverName(String host) {
+        String name = tls.serverName();
+        return name == null ? host : name;
+    }
+
     private Future<ClientSSLOptions> readOptions() {
         String file = tls.caFile();
         if (file == null) {
@@ -60,7 +66,9 @@ final class CheckTlsOptions {
                 return Future.failedFuture(e);
             }
             content = pem;
-            options = options.copy().setTrustOptions(new PemTrustOptions().addCertValue(pem));
+            options = options.copy()
+                    .setTrustOptions(
+                            new PemTrustOptions().addCertValue(Buffer.buffer(CaCertificates.text(pem.getBytes()))));
         }
         failureLogged = false;
         return Future.succeededFuture(options);

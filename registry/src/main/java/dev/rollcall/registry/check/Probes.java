@@ -62,6 +62,7 @@ public class Probes {
         if (action instanceof CheckAction.Http check) {
             CheckTls tls = check.tls();
             return new HttpProbe(
+                    loop,
                     connections,
                     check,
                     new CheckTlsOptions(loop.vertx(), tls == null ? CheckTls.DEFAULT : tls),
@@ -72,18 +73,18 @@ public class Probes {
                     check.address(),
                     check.tls(),
                     timeoutMs,
-                    target -> connections.tcp(target, timeoutMs).map(new CheckResult(Outcome.PASS, "connected")));
+                    target -> connections.tcp(
+                            target,
+                            timeoutMs,
+                            socket -> Future.succeededFuture(new CheckResult(Outcome.PASS, "connected"))));
         }
         if (action instanceof CheckAction.Grpc check) {
             return connecting(
                     check.address(),
                     check.tls(),
                     timeoutMs,
-                    target -> connections.http(
-                            target,
-                            true,
-                            timeoutMs,
-                            connection -> GrpcHealthRequest.send(connection, check.service())));
+                    target -> connections.http2(
+                            target, timeoutMs, connection -> GrpcHealthRequest.send(connection, check.service())));
         }
         if (action instanceof CheckAction.Command check) {
             return () -> commands.run(check.args(), timeoutMs);

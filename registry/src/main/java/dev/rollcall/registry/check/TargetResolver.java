@@ -5,6 +5,7 @@ import dev.rollcall.registry.port.HostLookup;
 import io.vertx.core.Future;
 import io.vertx.core.net.SocketAddress;
 import java.net.UnknownHostException;
+import java.util.List;
 import java.util.concurrent.TimeoutException;
 
 /**
@@ -12,6 +13,8 @@ import java.util.concurrent.TimeoutException;
  * failure of the service.
  */
 final class TargetResolver {
+    private static final int MAX_ADDRESSES = 8;
+
     private final EventLoopExecutor loop;
     private final HostLookup hosts;
 
@@ -21,12 +24,21 @@ final class TargetResolver {
     }
 
     /**
-     * Resolves a host. Fails with {@link LocalFailureException} if the lookup failed. Fails with {@link
+     * Returns the addresses of a host. Fails with {@link LocalFailureException} if the lookup failed. Fails with {@link
      * UnknownHostException} if the name does not exist: then the check or the DNS records are wrong, and clients cannot
      * reach the service either.
      */
-    Future<SocketAddress> resolve(String host, int port, long timeoutMs) {
-        return StallAwareTimeout.of(loop, timeoutMs, hosts.resolve(host, port))
+    Future<List<SocketAddress>> resolve(String host, int port, long timeoutMs) {
+        SocketAddress loopback = SocketAddress.inetSocketAddress(port, "127.0.0.1");
+        if (host.equals("0.0.0.0")) {
+            return Future.succeededFuture(List.of(loopback));
+        }
+        // Many /etc/hosts files have only one of the two addresses of localhost (RFC 6761, 6.3).
+        if (host.equals("::") || host.equalsIgnoreCase("localhost")) {
+            return Future.succeededFuture(List.of(loopback, SocketAddress.inetSocketAddress(port, "::1")));
+        }
+        return StallAwareTimeout.of(loop, timeoutMs, hosts.resolveAll(host, port))
+                .map(all -> all.subList(0, Math.min(all.size(), MAX_ADDRESSES)))
                 .recover(failure -> Future.failedFuture(translated(host, timeoutMs, failure)));
     }
 

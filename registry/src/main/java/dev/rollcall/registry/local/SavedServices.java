@@ -183,7 +183,12 @@ record SavedServices(
         CheckTls tls = action.tls();
         return tls == null
                 ? json
-                : json.put("tls", new JsonObject().put("caFile", tls.caFile()).put("verify", tls.verify()));
+                : json.put(
+                        "tls",
+                        new JsonObject()
+                                .put("caFile", tls.caFile())
+                                .put("verify", tls.verify())
+                                .put("serverName", tls.serverName()));
     }
 
     private static CheckAction decodeAction(JsonObject check) {
@@ -221,7 +226,9 @@ record SavedServices(
 
     private static @Nullable CheckTls tls(JsonObject json) {
         JsonObject tls = json.getJsonObject("tls");
-        return tls == null ? null : new CheckTls(tls.getString("caFile"), tls.getBoolean("verify"));
+        return tls == null
+                ? null
+                : new CheckTls(tls.getString("caFile"), tls.getBoolean("verify"), tls.getString("serverName"));
     }
 
     private static List<JsonObject> objects(JsonObject json, String key) {

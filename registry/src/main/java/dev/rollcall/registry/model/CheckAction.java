@@ -33,8 +33,8 @@ public sealed interface CheckAction {
     Type type();
 
     /**
-     * Returns what is checked, for status displays and log lines. Contains no headers, request bodies or command
-     * arguments, which can be secrets.
+     * Returns what is checked, for status displays and log lines. Contains no credentials, headers, request bodies or
+     * command arguments, which can be secrets.
      */
     String target();
 
@@ -55,10 +55,11 @@ public sealed interface CheckAction {
     /**
      * An HTTP request. A status in {@code passing} passes, 429 is a warning, any other status fails.
      *
-     * @param url {@code http://..} or {@code https://..}, with a lower-case scheme and an ASCII host
+     * @param url {@code http://..} or {@code https://..}, with a lower-case scheme and an ASCII host. A {@code
+     *     user:password@} in it is sent as basic authentication
      * @param headers values by name, in any case
      * @param body request body, empty for none
-     * @param followRedirects whether the status of the last of up to 5 redirects counts
+     * @param followRedirects whether the status of the last of up to 10 redirects counts
      * @param tls null for the default if the URL is {@code https://}
      */
     record Http(
@@ -74,8 +75,9 @@ public sealed interface CheckAction {
         private static final int MAX_HEADERS = 32;
         private static final int MAX_TEXT = 8_192;
         private static final Pattern TOKEN = Pattern.compile("[!#$%&'*+.^_`|~0-9A-Za-z-]{1,128}");
-        /** Scheme, authority, and path, query or fragment. User information is not supported. */
-        private static final Pattern URL = Pattern.compile("(?i)(https?)://([^/?#@]+)([/?#][^\\s\\p{Cntrl}]*|)");
+        /** Scheme, user information, authority, and path, query or fragment. */
+        private static final Pattern URL =
+                Pattern.compile("(?i)(https?)://([^/?#]*@|)([^/?#@]+)([/?#][^\\s\\p{Cntrl}]*|)");
 
         public Http {
             url = requireUrl(url);
@@ -88,7 +90,7 @@ public sealed interface CheckAction {
                 throw new InvalidServiceException(
                         "the body of a check is too long: use at most " + MAX_TEXT + " characters");
             }
-            tls = requireTls(url, url.startsWith("https://"), tls);
+            tls = requireTls(withoutCredentials(url), url.startsWith("https://"), tls);
         }
 
         /** Creates a GET request without options. */
@@ -103,7 +105,11 @@ public sealed interface CheckAction {
 
         @Override
         public String target() {
-            return url;
+            return withoutCredentials(url);
+        }
+
+        private static String withoutCredentials(String url) {
+            return url.indexOf('@') < 0 ? url : url.replaceFirst("^(https?://)[^/?#]*@", "$1");
         }
 
         @Override
@@ -114,7 +120,7 @@ public sealed interface CheckAction {
         /** Omits the values of headers and the body, which can be secrets. */
         @Override
         public String toString() {
-            return method + " " + url + " " + headers.keySet();
+            return method + " " + target() + " " + headers.keySet();
         }
 
         private static Map<String, List<String>> requireHeaders(Map<String, List<String>> headers) {
@@ -146,14 +152,14 @@ public sealed interface CheckAction {
                 throw invalid(url);
             }
             try {
-                Authority given = Authority.parse(parts.group(2));
+                Authority given = Authority.parse(withHost(parts.group(3)));
                 int port = given.port() == Authority.NO_PORT
                         ? Authority.NO_PORT
                         : given.requirePort().port();
                 String host = HostPort.requireHost("host", given.host());
                 // The zone of an IPv6 address keeps its encoding.
-                String authority = host.indexOf(':') >= 0 ? parts.group(2) : new Authority(host, port).toString();
-                return parts.group(1).toLowerCase(Locale.ROOT) + "://" + authority + parts.group(3);
+                String authority = host.indexOf(':') >= 0 ? parts.group(3) : new Authority(host, port).toString();
+                return parts.group(1).toLowerCase(Locale.ROOT) + "://" + parts.group(2) + authority + parts.group(4);
             } catch (InvalidServiceException | IllegalArgumentException invalidAuthority) {
                 throw invalid(url);
             }
@@ -267,12 +273,12 @@ public sealed interface CheckAction {
      */
     record Ttl(Duration ttl) implements CheckAction {
         private static final Duration MIN_TTL = Duration.ofSeconds(1);
-        private static final Duration MAX_TTL = Duration.ofDays(7);
+        private static final Duration MAX_TTL = Duration.ofDays(3_650);
 
         public Ttl {
             if (ttl.compareTo(MIN_TTL) < 0 || ttl.compareTo(MAX_TTL) > 0) {
                 throw new InvalidServiceException(
-                        "check ttl of " + ttl.toMillis() + "ms is out of range: use 1s to 168h");
+                        "check ttl of " + ttl.toMillis() + "ms is out of range: use 1s to 87600h");
             }
         }
 
@@ -297,12 +303,26 @@ public sealed interface CheckAction {
         String rest = colon < 0 ? "" : url.substring(colon + 3);
         return switch (scheme) {
             case "http", "https" -> Http.get(url);
-            case "tcp" -> new Tcp(HostPort.parse(rest), null);
-            case "tls" -> new Tcp(HostPort.parse(rest), CheckTls.DEFAULT);
+            case "tcp" -> tcp(rest, null);
+            case "tls" -> tcp(rest, CheckTls.DEFAULT);
             case "grpc" -> grpc(rest, null);
             case "grpcs" -> grpc(rest, CheckTls.DEFAULT);
             default -> throw invalid(url);
         };
+    }
+
+    /**
+     * Creates a TCP check.
+     *
+     * @param target {@code host:port}, or {@code :port} for this host
+     * @param tls null for a connection without TLS
+     */
+    static Tcp tcp(String target, @Nullable CheckTls tls) {
+        return new Tcp(HostPort.parse(withHost(target)), tls);
+    }
+
+    private static String withHost(String address) {
+        return address.lastIndexOf(':') == 0 ? "localhost" + address : address;
     }
 
     /**
@@ -314,14 +334,16 @@ public sealed interface CheckAction {
     static Grpc grpc(String target, @Nullable CheckTls tls) {
         int slash = target.indexOf('/');
         return slash < 0
-                ? new Grpc(HostPort.parse(target), "", tls)
-                : new Grpc(HostPort.parse(target.substring(0, slash)), target.substring(slash + 1), tls);
+                ? new Grpc(HostPort.parse(withHost(target)), "", tls)
+                : new Grpc(HostPort.parse(withHost(target.substring(0, slash))), target.substring(slash + 1), tls);
     }
 
     private static InvalidServiceException invalid(String url) {
-        return new InvalidServiceException("check '" + url
-                + "' is not valid: use http://host:port/path, https://.., tcp://host:port, tls://host:port,"
-                + " grpc://host:port/service or grpcs://..");
+        int credentialsEnd = url.lastIndexOf('@');
+        return new InvalidServiceException(
+                "check '" + (credentialsEnd < 0 ? url : "..." + url.substring(credentialsEnd))
+                        + "' is not valid: use http://host:port/path, https://.., tcp://host:port, tls://host:port,"
+                        + " grpc://host:port/service or grpcs://..");
     }
 
     private static @Nullable CheckTls requireTls(String target, boolean usesTls, @Nullable CheckTls tls) {

@@ -43,10 +43,12 @@ public record CheckDefinition(
     public static final Duration MIN_DEREGISTER_AFTER = Duration.ofMinutes(1);
 
     private static final Duration MIN_DURATION = Duration.ofMillis(10);
-    private static final Duration MAX_DURATION = Duration.ofHours(1);
-    private static final Duration MAX_DEREGISTER_AFTER = Duration.ofDays(30);
-    private static final int MAX_COUNT = 100;
+    private static final Duration MAX_TIMEOUT = Duration.ofHours(1);
+    private static final Duration MAX_INTERVAL = Duration.ofDays(30);
+    private static final Duration MAX_DEREGISTER_AFTER = Duration.ofDays(3_650);
+    private static final int MAX_COUNT = 100_000;
     private static final int MAX_TEXT = 512;
+    private static final int MAX_NOTES = 4_096;
 
     /**
      * The kind of an HTTP or TCP check.
@@ -65,11 +67,11 @@ public record CheckDefinition(
     }
 
     public CheckDefinition {
-        requireText("id", id);
-        requireText("name", name);
-        requireText("notes", notes);
-        requireDuration("check interval", interval);
-        requireDuration("check timeout", timeout);
+        requireText("id", id, MAX_TEXT);
+        requireText("name", name, MAX_TEXT);
+        requireText("notes", notes, MAX_NOTES);
+        requireDuration("check interval", interval, MAX_INTERVAL);
+        requireDuration("check timeout", timeout, MAX_TIMEOUT);
         requireCount("check rise", rise);
         requireCount("check fall", fall);
         if (warnAfter < 0 || warnAfter > fall) {
@@ -84,7 +86,7 @@ public record CheckDefinition(
                 && (deregisterAfter.compareTo(MIN_DEREGISTER_AFTER) < 0
                         || deregisterAfter.compareTo(MAX_DEREGISTER_AFTER) > 0)) {
             throw new InvalidServiceException(
-                    "deregister-after of " + deregisterAfter.toSeconds() + "s is out of range: use 1m to 720h");
+                    "deregister-after of " + deregisterAfter.toSeconds() + "s is out of range: use 1m to 87600h");
         }
     }
 
@@ -158,7 +160,7 @@ public record CheckDefinition(
 
     /** Returns a builder for a TCP check without TLS. */
     public static Builder tcp(String hostPort) {
-        return of(new CheckAction.Tcp(HostPort.parse(hostPort), null));
+        return of(CheckAction.tcp(hostPort, null));
     }
 
     /** Returns a builder with the values of this definition. */
@@ -210,17 +212,17 @@ public record CheckDefinition(
         return action.target();
     }
 
-    private static void requireText(String what, String text) {
-        if (text.length() > MAX_TEXT) {
+    private static void requireText(String what, String text, int limit) {
+        if (text.length() > limit) {
             throw new InvalidServiceException(
-                    "the " + what + " of a check is too long: use at most " + MAX_TEXT + " characters");
+                    "the " + what + " of a check is too long: use at most " + limit + " characters");
         }
     }
 
-    private static void requireDuration(String what, Duration duration) {
-        if (duration.compareTo(MIN_DURATION) < 0 || duration.compareTo(MAX_DURATION) > 0) {
+    private static void requireDuration(String what, Duration duration, Duration limit) {
+        if (duration.compareTo(MIN_DURATION) < 0 || duration.compareTo(limit) > 0) {
             throw new InvalidServiceException(
-                    what + " of " + duration.toMillis() + "ms is out of range: use 10ms to 1h");
+                    what + " of " + duration.toMillis() + "ms is out of range: use 10ms to " + limit.toHours() + "h");
         }
     }
 

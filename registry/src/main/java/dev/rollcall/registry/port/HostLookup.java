@@ -5,6 +5,9 @@ import io.vertx.core.Vertx;
 import io.vertx.core.net.SocketAddress;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
 
 /** Resolves host names. Futures complete on the caller's Vert.x context. */
 @FunctionalInterface
@@ -17,9 +20,32 @@ public interface HostLookup {
      */
     Future<SocketAddress> resolve(String host, int port);
 
+    /** Returns all addresses of a host in the order of preference, at least one. Fails like {@link #resolve}. */
+    default Future<List<SocketAddress>> resolveAll(String host, int port) {
+        return resolve(host, port).map(List::of);
+    }
+
+    /** Returns a lookup whose {@link #resolveAll} is the given function. */
+    static HostLookup ofAll(BiFunction<String, Integer, Future<List<SocketAddress>>> all) {
+        return new HostLookup() {
+            @Override
+            public Future<SocketAddress> resolve(String host, int port) {
+                return resolveAll(host, port).map(addresses -> addresses.get(0));
+            }
+
+            @Override
+            public Future<List<SocketAddress>> resolveAll(String host, int port) {
+                return all.apply(host, port);
+            }
+        };
+    }
+
     /** Returns a lookup that asks the JVM's resolver on a worker thread. */
     static HostLookup system(Vertx vertx) {
-        return (host, port) -> vertx.executeBlocking(
-                () -> SocketAddress.inetSocketAddress(new InetSocketAddress(InetAddress.getByName(host), port)), false);
+        return ofAll((host, port) -> vertx.executeBlocking(
+                () -> Stream.of(InetAddress.getAllByName(host))
+                        .map(address -> SocketAddress.inetSocketAddress(new InetSocketAddress(address, port)))
+                        .toList(),
+                false));
     }
 }

@@ -9,6 +9,7 @@ import dev.rollcall.registry.fixture.VertxHosts;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.port.HostLookup;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -107,6 +108,19 @@ class HealthChecksTest {
         CheckResult silence = lookup(Promise.<SocketAddress>promise().future());
         assertEquals(Outcome.INCONCLUSIVE, silence.outcome());
         assertTrue(silence.output().contains("no response from the name server"), silence.output());
+    }
+
+    @Test
+    void triesAllAddressesOfName() {
+        Probes twoAddresses = new Probes(
+                loop,
+                HostLookup.ofAll((host, port) -> Future.succeededFuture(List.of(
+                        SocketAddress.inetSocketAddress(port, "127.0.0.2"),
+                        SocketAddress.inetSocketAddress(port, "127.0.0.1")))));
+        Probe probe = twoAddresses.of(CheckDefinition.http("http://service.example:" + server.actualPort())
+                .timeout(Duration.ofSeconds(10))
+                .build());
+        assertEquals("HTTP 200 OK", Await.value(loop.call(probe::run)).output());
     }
 
     private CheckResult lookup(Future<SocketAddress> outcome) {

@@ -20,6 +20,7 @@ import io.vertx.core.dns.AddressResolverOptions;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.net.PemKeyCertOptions;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -70,6 +71,31 @@ class HttpsCheckTest {
         assertEquals(Outcome.FAIL, tcp("127.0.0.1", port, CheckTls.DEFAULT).outcome());
         CheckResult other = tcp("localhost", serve("elsewhere.pem"), trusting(CA));
         assertTrue(other.output().contains("is for another host"), other.output());
+    }
+
+    @Test
+    void asksForAndVerifiesServerName() {
+        int port = serve("valid.pem");
+        assertEquals(
+                "HTTP 200 OK",
+                probe("127.0.0.1", port, trusting(CA).withServerName("service.example"))
+                        .output());
+        assertEquals("service.example", serverName.get());
+        assertEquals(
+                "HTTP 200 OK",
+                probe("127.0.0.1", port, UNVERIFIED.withServerName("db")).output());
+        assertEquals("db", serverName.get());
+        CheckResult other = probe("127.0.0.1", port, trusting(CA).withServerName("other.example"));
+        assertTrue(other.output().contains("is for another host"), other.output());
+    }
+
+    @Test
+    void readsCaFileInUtf16(@TempDir Path directory) throws Exception {
+        String saved = "\ufeff" + Files.readString(CA).replace("\n", "\r\n");
+        Path file = Files.writeString(directory.resolve("ca.pem"), saved, StandardCharsets.UTF_16LE);
+        assertEquals(
+                "HTTP 200 OK",
+                probe("127.0.0.1", serve("valid.pem"), trusting(file)).output());
     }
 
     private CheckResult tcp(String host, int port, CheckTls tls) {

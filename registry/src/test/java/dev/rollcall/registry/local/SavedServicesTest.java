@@ -139,7 +139,7 @@ class SavedServicesTest {
 
     @Test
     void decodesAllKindsOfChecks() {
-        CheckTls unverified = new CheckTls(null, false);
+        CheckTls unverified = new CheckTls(null, false, "db.example");
         HostPort target = new HostPort("10.0.0.7", 80);
         ServiceDefinition all = ServiceDefinition.named("all")
                 .id("a")

@@ -149,10 +149,10 @@ class ServiceDefinitionTest {
         assertRejected("'db' is not host:port: the port is missing", () -> CheckAction.parse("tcp://db"));
         assertRejected("'db:x' is not host:port: the port must be a number", () -> CheckAction.parse("tcp://db:x"));
         assertRejected(
-                "check rise 0 is out of range: use 1 to 100",
+                "check rise 0 is out of range: use 1 to 100000",
                 () -> CheckDefinition.tcp("db:1").rise(0).build());
         assertRejected(
-                "check interval of 1ms is out of range: use 10ms to 1h",
+                "check interval of 1ms is out of range: use 10ms to 720h",
                 () -> CheckDefinition.tcp("db:1").interval(Duration.ofMillis(1)).build());
     }
 

@@ -272,7 +272,7 @@ class ServiceConfigTest {
     void refusesOptionsOfOtherChecks() {
         assertCheckRefused("{ttl: 30s, method: GET}", "'method' does not apply to a ttl check");
         assertCheckRefused("{tcp: 'a:1', http: 'http://a/'}", "exactly one of http, tcp, grpc, command, ttl");
-        assertCheckRefused("{tcp: 'a:1', deregister-after: 1s}", "use 1m to 720h");
+        assertCheckRefused("{tcp: 'a:1', deregister-after: 1s}", "use 1m to 87600h");
         assertCheckRefused("{http: 'http://a/', status: 20}", "check status '20' is not valid");
     }
 
