@@ -32,6 +32,8 @@ import io.vertx.core.Vertx;
 import io.vertx.ext.web.Router;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -46,7 +48,9 @@ final class Discovery {
 
     private final AgentConfig config;
     private final DnsServer dns;
-    private final List<String> ownAddresses;
+    /** Configured addresses that this host has had at any time. */
+    private final Set<String> ownAddresses = ConcurrentHashMap.newKeySet();
+
     private final Registry registry;
     private final Catalog catalog;
     private final History history;
@@ -66,7 +70,7 @@ final class Discovery {
             StatusProbes probes) {
         this.config = config;
         this.dns = dns;
-        this.ownAddresses = ownAddresses;
+        this.ownAddresses.addAll(ownAddresses);
         boolean voter = config.identity().role() == ConfiguredRole.VOTER;
         Backend own = role.backendAs(config.auth().agent());
         Backend ofQueries = role.backendAs(config.auth().reader());
@@ -79,7 +83,12 @@ final class Discovery {
                 registry.table(),
                 config.discovery().catalog(),
                 HeapShares.ofThisProcess().catalogBytes() / Catalog.INSTANCE_BYTES);
-        this.history = new History(vertx, store, config.identity().agentId(), voter, registry.table());
+        this.history = new History(
+                vertx,
+                store,
+                config.identity().agentId(),
+                config.identity().role() != ConfiguredRole.CLIENT,
+                registry.table());
         BlockingQueryLimit blockingQueries = new BlockingQueryLimit(BlockingQueryLimit.MAX);
         this.consulKeys = new KvRoutes(
                 vertx,
@@ -211,6 +220,8 @@ final class Discovery {
         if (address == null || HostAddress.isLoopback(address)) {
             return;
         }
+        // An interface can get its address after the start of the agent.
+        ownAddresses.addAll(ownAddresses(config));
         for (String configured : ownAddresses) {
             registry.services().replaceAddress(configured, HostAddress.isUnassigned(configured) ? address : configured);
         }

@@ -62,6 +62,10 @@ public record CheckResult(Outcome outcome, String output) {
         return outcome == Outcome.INCONCLUSIVE ? Verdict.FAIL : Verdict.valueOf(outcome.name());
     }
 
+    CheckResult truncatedTo(int characters) {
+        return output.length() <= characters ? this : new CheckResult(outcome, truncated(output, characters));
+    }
+
     /** Returns the first line of the output, for log lines and the instance record. */
     String summary() {
         int end = output.indexOf('\n');

@@ -77,6 +77,7 @@ final class HealthCheck {
     }
 
     void start() {
+        probes.countChecks(started ? 0 : 1);
         started = true;
         expireIfTtlHasEnded();
         source.start();
@@ -99,6 +100,7 @@ final class HealthCheck {
     }
 
     void stop() {
+        probes.countChecks(started ? -1 : 0);
         started = false;
         loop.cancel(startingTimer);
         source.stop();
@@ -215,7 +217,10 @@ final class HealthCheck {
 
     /** Returns the target and the output that changed the status; it stays until the next change. */
     String reason() {
-        return reason.isEmpty() && last == null ? "" : PlainText.line(definition.target()) + ": " + reason;
+        if (reason.isEmpty() && last == null) {
+            return "";
+        }
+        return PlainText.line(definition.target()) + ": " + (reason.isEmpty() ? "no output" : reason);
     }
 
     CheckView view() {
@@ -277,7 +282,7 @@ final class HealthCheck {
     private boolean set(CheckResult result, CheckState next) {
         Status before = status();
         boolean first = last == null;
-        last = result;
+        last = probes.toKeep(result);
         state = next;
         if (status() != before) {
             since = Instant.ofEpochMilli(loop.currentTimeMillis());

@@ -7,6 +7,7 @@ import dev.rollcall.registry.loop.Loop;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTls;
+import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.port.HostLookup;
 import io.vertx.core.Future;
@@ -20,6 +21,7 @@ public class Probes {
     private final CheckConnections connections;
     private final CommandRunner commands;
     private final ProbeProblems problems;
+    private int runningChecks;
 
     public Probes(EventLoopExecutor loop, HostLookup hosts) {
         this.loop = loop;
@@ -46,6 +48,16 @@ public class Probes {
     /** Returns the faults that prevent probes from running. */
     public ProbeProblems problems() {
         return problems;
+    }
+
+    /** @param change 1 when a check starts, -1 when it stops */
+    void countChecks(int change) {
+        runningChecks += change;
+    }
+
+    /** Returns the result with as much output as each check may keep. */
+    CheckResult toKeep(CheckResult result) {
+        return result.truncatedTo(Footprint.maxOutputCharacters(runningChecks));
     }
 
     /** Creates the probe of a check. */

@@ -12,10 +12,17 @@ final class HostAddresses {
 
     private final Map<String, String> replacements = new HashMap<>();
     private @Nullable String host;
+    private String lastKnown = "";
 
     /** @param address address of services without a configured one; null while it is unknown */
     void setHost(@Nullable String address) {
         host = address;
+        lastKnown = address == null ? lastKnown : address;
+    }
+
+    /** Returns the last known address of this host; empty if there has been none. */
+    String lastKnown() {
+        return lastKnown;
     }
 
     /** Replaces a configured address that this host has lost; {@code replacement} may be the configured one. */

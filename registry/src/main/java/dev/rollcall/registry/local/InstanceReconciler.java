@@ -15,6 +15,8 @@ import dev.rollcall.registry.port.KeyValue.Put;
 import dev.rollcall.registry.port.KeyValue.TxnResult;
 import dev.rollcall.registry.port.KeyValueException;
 import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -224,10 +226,10 @@ final class InstanceReconciler {
     }
 
     private Future<Void> write(Instance instance) {
-        String record = InstanceRecord.encode(instance).encode();
+        String record = asStored(InstanceRecord.encode(instance));
         // gRPC clients would connect to port 0.
         String endpoint = instance.isEndpoint() && instance.port() != 0
-                ? InstanceRecord.encodeEndpoint(instance).encode()
+                ? asStored(InstanceRecord.encodeEndpoint(instance))
                 : null;
         long leaseId = lease.id();
         List<Op> writes = new ArrayList<>(2);
@@ -255,6 +257,11 @@ final class InstanceReconciler {
                     writeSucceeded(result.result(), instance, record, endpoint, leaseId);
                     return Future.succeededFuture();
                 });
+    }
+
+    /** Returns the text as the store returns it, without halves of surrogate pairs: any other would be written for ever. */
+    private static String asStored(JsonObject json) {
+        return new String(json.encode().getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
     }
 
     private static void addWrite(

@@ -47,6 +47,7 @@ final class Registration implements InstanceReconciler.Desired {
     /** The definition with the address of this host. */
     private ServiceDefinition definition;
 
+    private long heapBytes;
     private boolean addressKnown;
     private boolean started;
     private boolean stopped;
@@ -82,6 +83,7 @@ final class Registration implements InstanceReconciler.Desired {
         this.loop = loop;
         this.addresses = addresses;
         this.declared = declared;
+        this.heapBytes = configured ? 0 : declared.heapBytes();
         this.configured = configured;
         this.definition = declared.at(HostAddresses.UNKNOWN);
         this.checks = new HealthChecks(loop, probes, this::statusChanged);
@@ -150,6 +152,11 @@ final class Registration implements InstanceReconciler.Desired {
         return declared;
     }
 
+    /** Returns what the service counts towards the limit in bytes; 0 for a configured one. */
+    long heapBytes() {
+        return heapBytes;
+    }
+
     boolean isConfigured() {
         return configured;
     }
@@ -174,6 +181,7 @@ final class Registration implements InstanceReconciler.Desired {
     /** Changes the definition in place. The service and id must be the same. */
     void change(ServiceDefinition newDeclared) {
         declared = newDeclared;
+        heapBytes = newDeclared.heapBytes();
         refresh();
     }
 
@@ -346,7 +354,8 @@ final class Registration implements InstanceReconciler.Desired {
         String mode = maintenanceReason();
         String reason = mode != null ? PlainText.line(mode) : drainReason != null ? drainReason : checks.reason();
         return Instance.of(definition, status, agent)
-                .withDetails(new InstanceDetails(reason, checks.summaries(), definition.consul()));
+                .withDetails(new InstanceDetails(reason, checks.summaries(), definition.consul())
+                        .withAgentAddress(addresses.lastKnown()));
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.rollcall.registry.local;
 
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import io.vertx.core.Future;
@@ -32,6 +33,7 @@ final class Registrations {
     private final Map<String, String> savedMaintenance = new HashMap<>();
 
     private @Nullable String agentMaintenance;
+    private long leavingBytes;
     private boolean started;
 
     /** Creates a registration that is not started yet. */
@@ -193,6 +195,7 @@ final class Registrations {
         if (existing == null) {
             requireAllowed(named.checks());
             requireRoom(1, named.checks().size());
+            requireBytes(named.heapBytes());
             Registration added = factory.create(named, false);
             added.setAgentMaintenance(agentMaintenance);
             all.add(added);
@@ -240,6 +243,7 @@ final class Registrations {
         if (definition.equals(registration.declared())) {
             return false;
         }
+        requireBytes(definition.heapBytes() - registration.heapBytes());
         registration.change(definition);
         return true;
     }
@@ -259,7 +263,11 @@ final class Registrations {
         String key = registration.name();
         all.remove(registration);
         leaving.put(key, departure);
-        return departure.onComplete(ignored -> leaving.remove(key, departure));
+        leavingBytes += registration.heapBytes();
+        return departure.onComplete(ignored -> {
+            leaving.remove(key, departure);
+            leavingBytes -= registration.heapBytes();
+        });
     }
 
     /** Refuses a change of a service that the agent's configuration defines. */
@@ -284,6 +292,14 @@ final class Registrations {
             departure.onComplete(ignored -> added.refresh());
         } else if (started) {
             added.refresh();
+        }
+    }
+
+    private void requireBytes(long added) {
+        long used =
+                leavingBytes + all.stream().mapToLong(Registration::heapBytes).sum();
+        if (added > 0 && used + added > Footprint.maxRegistrationBytes()) {
+            throw Footprint.tooManyRegistrations(used);
         }
     }
 

@@ -4,7 +4,7 @@ import dev.rollcall.registry.loop.EventLoopExecutor;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.io.Writer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,16 +75,14 @@ final class ReportsFile {
     }
 
     private boolean write(Map<String, SavedInstance> instances) {
-        ByteBuffer bytes =
-                ByteBuffer.wrap(SavedInstance.encode(instances).toBuffer().getBytes());
         try (FileChannel file = FileChannel.open(
                 path,
                 Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
-            while (bytes.hasRemaining()) {
-                file.write(bytes);
-            }
-            file.truncate(bytes.limit());
+            Writer out = SavedServicesFile.writer(file);
+            SavedInstance.encode(instances, out);
+            out.flush();
+            file.truncate(file.position());
             return true;
         } catch (IOException e) {
             LOG.debug("cannot write {}: {}", path, e.toString());

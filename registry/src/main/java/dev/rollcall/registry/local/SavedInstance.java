@@ -5,7 +5,10 @@ import static java.util.Objects.requireNonNull;
 import dev.rollcall.registry.check.ReportedStatus;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.Status;
+import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.io.Writer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -32,10 +35,15 @@ record SavedInstance(String name, boolean drained, Map<String, ReportedStatus> c
         return new SavedInstance(name, drained, renewed);
     }
 
-    static JsonObject encode(Map<String, SavedInstance> instances) {
-        JsonObject json = new JsonObject();
-        new TreeMap<>(instances).forEach((key, instance) -> json.put(key, instance.encode()));
-        return json;
+    static void encode(Map<String, SavedInstance> instances, Writer out) throws IOException {
+        out.write('{');
+        String separator = "\n  ";
+        for (Map.Entry<String, SavedInstance> entry : new TreeMap<>(instances).entrySet()) {
+            out.write(separator + Json.encode(entry.getKey()) + " : "
+                    + entry.getValue().encode());
+            separator = ",\n  ";
+        }
+        out.write("\n}");
     }
 
     private JsonObject encode() {

@@ -9,8 +9,11 @@ import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.StatusCodes;
 import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.io.Writer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -49,18 +52,19 @@ record SavedServices(
         return new SavedServices(services, maintenance, agentMaintenance, renewed);
     }
 
-    String encode() {
-        JsonArray array = new JsonArray();
-        services.forEach(service -> array.add(encode(service)));
-        JsonObject reasons = new JsonObject();
-        maintenance.forEach(reasons::put);
-        return new JsonObject()
-                .put("version", VERSION)
-                .put("services", array)
-                .put("maintenance", reasons)
-                .put("agentMaintenance", agentMaintenance)
-                .put("instances", SavedInstance.encode(instances))
-                .encodePrettily();
+    /** Writes the JSON text in parts, because it can have many megabytes. */
+    void encode(Writer out) throws IOException {
+        out.write("{\n\"version\" : " + VERSION + ",\n\"services\" : [");
+        String separator = " ";
+        for (ServiceDefinition service : services) {
+            out.write(separator + encode(service).encodePrettily());
+            separator = ", ";
+        }
+        out.write(" ],\n\"maintenance\" : " + Json.encodePrettily(maintenance));
+        out.write(",\n\"agentMaintenance\" : " + Json.encode(agentMaintenance));
+        out.write(",\n\"instances\" : ");
+        SavedInstance.encode(instances, out);
+        out.write("\n}\n");
     }
 
     /** @throws InvalidServiceException if the text is damaged or has another version */

@@ -4,8 +4,11 @@ import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.InvalidServiceException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.io.BufferedWriter;
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.io.OutputStreamWriter;
+import java.io.Writer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
@@ -173,7 +176,7 @@ final class SavedServicesFile {
         long included = changes;
         SavedServices current = content.get();
         loop.blocking(() -> {
-                    replace(current.encode());
+                    replace(current);
                     return null;
                 })
                 .onComplete(result -> loop.run(() -> {
@@ -196,7 +199,12 @@ final class SavedServicesFile {
                 }));
     }
 
-    private void replace(String text) throws IOException {
+    /** Writes in small parts: each thread keeps a direct buffer of the size of its largest write. */
+    static Writer writer(FileChannel file) {
+        return new BufferedWriter(new OutputStreamWriter(Channels.newOutputStream(file), StandardCharsets.UTF_8));
+    }
+
+    private void replace(SavedServices saved) throws IOException {
         Path directory = path.toAbsolutePath().getParent();
         if (directory != null && !Files.exists(directory)) {
             Files.createDirectories(
@@ -210,10 +218,9 @@ final class SavedServicesFile {
                 next,
                 Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
-            ByteBuffer bytes = ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
-            while (bytes.hasRemaining()) {
-                file.write(bytes);
-            }
+            Writer out = writer(file);
+            saved.encode(out);
+            out.flush();
             file.force(true);
         }
         Files.move(next, path, StandardCopyOption.ATOMIC_MOVE);

@@ -18,6 +18,7 @@ import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
@@ -30,7 +31,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -310,6 +313,33 @@ class LocalStatusTest {
                 "ttl 600s: " + "x".repeat(255) + "...", instance().details().reason());
     }
 
+    @Test
+    void recordHasLastKnownAddressOfAgent() {
+        register(ttl());
+        services.setHostAddress("10.0.0.9");
+        services.setHostAddress(null);
+        assertEquals("10.0.0.9", instance().details().agentAddress());
+        assertEquals("10.0.0.1", instance().address());
+    }
+
+    @Test
+    void sizeOfRegistrationsIsLimited() {
+        start(null);
+        ServiceDefinition.Builder large = ServiceDefinition.named("web").port(80);
+        String tag = "x".repeat(500);
+        IntStream.range(0, 180).forEach(i -> large.tag(i + tag));
+        long fitting = Footprint.maxRegistrationBytes() / large.id("i0").build().heapBytes();
+        for (int i = 0; i < fitting; i++) {
+            value(services.register(large.id("i" + i).build(), false));
+        }
+        Future<Void> refused = services.register(large.id("more").build(), false);
+        clock.runTasks();
+        assertTrue(String.valueOf(Await.failure(refused).getMessage()).contains("would exceed their limit"));
+        value(services.register(large.id("i0").port(81).build(), false));
+        value(services.deregister("web", "i1"));
+        value(services.register(large.id("more").build(), false));
+    }
+
     private static CheckDefinition.Builder ttl() {
         return CheckDefinition.of(new CheckAction.Ttl(ofMinutes(10)));
     }
@@ -336,6 +366,10 @@ class LocalStatusTest {
     }
 
     private void start() {
+        start(file());
+    }
+
+    private void start(@Nullable Path file) {
         EndpointTable table = new EndpointTable(VERTX, store);
         table.start();
         services = new LocalServices(
@@ -349,7 +383,7 @@ class LocalStatusTest {
                 },
                 new AgentIdentity("n1", run + 1),
                 table,
-                new LocalServicesOptions(configured, Duration.ZERO, file(), false));
+                new LocalServicesOptions(configured, Duration.ZERO, file, false));
         services.start();
         clock.runTasks();
     }

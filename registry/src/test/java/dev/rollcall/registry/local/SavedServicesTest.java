@@ -22,6 +22,7 @@ import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.StatusCodes;
 import io.vertx.core.Vertx;
 import java.io.IOException;
+import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -138,7 +139,7 @@ class SavedServicesTest {
     }
 
     @Test
-    void decodesAllKindsOfChecks() {
+    void decodesAllKindsOfChecks() throws IOException {
         CheckTls unverified = new CheckTls(null, false, "db.example");
         HostPort target = new HostPort("10.0.0.7", 80);
         ServiceDefinition all = ServiceDefinition.named("all")
@@ -173,13 +174,17 @@ class SavedServicesTest {
                         .build())
                 .build();
         SavedServices saved = new SavedServices(
-                List.of(all),
+                List.of(all, WEB),
                 Map.of("web/1", "disk"),
                 "kernel",
                 Map.of(
                         "web/0",
                         new SavedInstance("web/1", true, Map.of("c", new ReportedStatus(Status.WARNING, "slow", 7)))));
-        assertEquals(saved, SavedServices.decode(saved.encode()));
+        for (SavedServices content : List.of(saved, SavedServices.NONE)) {
+            StringWriter text = new StringWriter();
+            content.encode(text);
+            assertEquals(content, SavedServices.decode(text.toString()));
+        }
     }
 
     private Registry start(long epoch, Path file, boolean commands) {

@@ -82,7 +82,7 @@ class ServiceDefinitionTest {
                 "[fe80::1%eth0]:80",
                 CheckAction.parse("tcp://[fe80::1%25eth0]:80").target());
         for (String url :
-                List.of("http://", "http://:80", "http://a b/", "http://a/b c", "http://me@a", "http://a:70000")) {
+                List.of("http://", "http://:0", "http://a b/", "http://a/b c", "http://me@", "http://a:70000")) {
             assertThrows(InvalidServiceException.class, () -> CheckAction.parse(url), url);
         }
         ServiceDefinition service =

@@ -14,6 +14,7 @@ import dev.rollcall.registry.model.Status;
 import io.vertx.core.Future;
 import io.vertx.ext.web.RoutingContext;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -54,9 +55,24 @@ final class RegistrationRoutes {
                     ServiceBody.parse(JsonBody.parse(context.body().buffer()), agent);
             boolean replace = flag(context, "replace-existing-checks");
             String label = Objects.requireNonNull(definition.id());
-            return services.register(definition, !replace)
+            return requireNotConfigured(label)
+                    .compose(ignored -> services.register(definition, !replace))
                     .compose(ignored -> deregisterOthers(definition.name(), label))
                     .compose(ignored -> table.await(definition.name(), label));
+        });
+    }
+
+    private Future<Void> requireNotConfigured(String label) {
+        return services.list().map(all -> {
+            for (LocalService other : all) {
+                String id = other.instance().id();
+                if (other.configured() && Labels.ofInstance(id, agent).equals(label)) {
+                    throw new InvalidServiceException(
+                            "service ID \"" + id
+                                    + "\" is defined by the agent's flags or services file: change it there, or use another ID");
+                }
+            }
+            return null;
         });
     }
 
@@ -85,15 +101,14 @@ final class RegistrationRoutes {
                         service.name(), service.label(), required(context, "enable"), reason(context)));
     }
 
-    /** Maintenance mode of all services of this agent. */
+    /** Maintenance mode of this agent, which applies to all its services. */
     void agentMaintenance(RoutingContext context) {
         run(context, () -> {
             boolean enable = required(context, "enable");
-            return registered()
+            return services.setAgentMaintenance(enable, reason(context))
+                    .compose(ignored -> registered())
                     .compose(all -> Future.join(all.stream()
-                            .map(service -> services.setMaintenance(
-                                            service.name(), service.label(), enable, reason(context))
-                                    .compose(done -> table.await(service.name(), service.label())))
+                            .map(service -> table.await(service.name(), service.label()))
                             .toList()))
                     .mapEmpty();
         });
@@ -182,7 +197,8 @@ final class RegistrationRoutes {
         return registered()
                 .map(all -> all.stream()
                         .filter(service -> service.id().equals(id))
-                        .findFirst()
+                        // A saved service can have an id that the configuration got later.
+                        .min(Comparator.comparing(service -> service.service().configured()))
                         .orElseThrow(() -> new UnknownIdException("Unknown service ID \"" + id
                                 + "\". Ensure that the service ID is passed, not the" + " service name.")));
     }

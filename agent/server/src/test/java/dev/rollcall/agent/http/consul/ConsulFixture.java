@@ -13,6 +13,7 @@ import dev.rollcall.registry.local.LocalServicesOptions;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue.Delete;
 import dev.rollcall.registry.port.KeyValue.Op;
@@ -65,12 +66,16 @@ final class ConsulFixture implements AutoCloseable {
     }
 
     ConsulFixture() {
+        this(List.of());
+    }
+
+    ConsulFixture(List<ServiceDefinition> configured) {
         registry = Registry.create(
                 vertx,
                 store,
                 HostResolver.ofChecks(vertx, 8)::resolve,
                 new AgentIdentity("n1", 7),
-                LocalServicesOptions.of(List.of(), Duration.ofMillis(100)));
+                LocalServicesOptions.of(configured, Duration.ofMillis(100)));
         catalog = new Catalog(vertx, registry.table(), true, 10_000);
         JsonArray members = new JsonArray()
                 .add(new JsonObject()
