@@ -87,7 +87,8 @@ public final class FlagHelp {
                 ## Files
 
                 Text files can be UTF-8 or UTF-16, with a byte order mark and with any line ends. YAML files can use aliases and `<<`, or
-                be JSON. A repeated key, a second document and an incomplete PEM block are errors.
+                be JSON. A repeated key, a second document and an incomplete PEM block are errors. The limits are 1 MiB (PEM
+                files of TLS: 16 MiB), and 200,000 values in YAML after its aliases are resolved.
 
                 | What changes while the agent runs | When it takes effect |
                 |---|---|
