@@ -4,7 +4,6 @@ import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.storage.api.EtcdError;
-import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.HashKVRequest;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
@@ -12,7 +11,6 @@ import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.lang.management.ManagementFactory;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -34,9 +32,6 @@ public final class DiagnosticsRoutes {
      */
     private static final byte[] HASH_OF_FUTURE_REVISION =
             HashKVRequest.newBuilder().setRevision(Long.MAX_VALUE).build().toByteArray();
-
-    private static final Set<String> PERMITTED =
-            Set.of(EtcdError.FUTURE_REVISION.text(), EtcdError.NOT_SUPPORTED_FOR_LEARNER.text());
 
     /** The user in {@code http://user:password@host}. */
     private static final Pattern USER = Pattern.compile("(?<=://)[^/@\\s]*@");
@@ -92,22 +87,21 @@ public final class DiagnosticsRoutes {
                 false, token, CHECK_TIMEOUT_MS, String.valueOf(context.request().remoteAddress()));
         return backend.unary(EtcdMethod.HASH_KV, HASH_OF_FUTURE_REVISION, call)
                 .timeout(CHECK_TIMEOUT_MS, TimeUnit.MILLISECONDS)
-                .transform((hash, failure) -> failure == null || PERMITTED.contains(failure.getMessage())
+                .transform((hash, failure) -> failure == null
+                                || EtcdError.FUTURE_REVISION.matches(failure)
+                                || EtcdError.NOT_SUPPORTED_FOR_LEARNER.matches(failure)
                         ? Future.succeededFuture()
                         : Future.failedFuture(failure));
     }
 
     private static void refuse(RoutingContext context, Throwable cause) {
-        if (cause instanceof EtcdException error && error.text().equals(EtcdError.PERMISSION_DENIED.text())) {
-            new Problem(403, "only users with the role root may read this").send(context);
-        } else if (cause instanceof EtcdException error
-                && Set.of(EtcdError.USER_EMPTY.text(), EtcdError.INVALID_AUTH_TOKEN.text())
-                        .contains(error.text())) {
-            new Problem(401, "authentication is enabled: send the token of a user with the role root").send(context);
-        } else {
-            Problem.unavailable("the user cannot be checked: " + cause.getMessage())
-                    .send(context);
-        }
+        int status = StoreErrors.status(cause);
+        String detail = switch (status) {
+            case 401 -> "authentication is enabled: send the token of a user with the role root";
+            case 403 -> "only users with the role root may read this";
+            default -> "the user cannot be checked: " + cause.getMessage();
+        };
+        new Problem(status, detail).send(context);
     }
 
     /** Returns the stacks of all threads with their processor time, as {@code jcmd PID Thread.print} does. */

@@ -18,7 +18,7 @@ final class MembersRoute implements Handler<RoutingContext> {
                         .putHeader("Content-Type", "application/json")
                         .putHeader("Cache-Control", "no-store")
                         .end(list.encode()))
-                .onFailure(failure -> Problem.unavailable("the member list is not available: " + failure.getMessage())
+                .onFailure(failure -> StoreErrors.problem("the member list is not available", failure)
                         .send(context));
     }
 }

@@ -102,7 +102,7 @@ public final class OperatorRoutes {
                                 member.server(),
                                 member.server().replaceFirst("(\\d+\\.\\d+).*", "$1.0"),
                                 member.storage())))
-                .onFailure(why -> Problem.unavailable("cannot get the version of a member: " + why.getMessage())
+                .onFailure(why -> StoreErrors.problem("cannot get the version of a member", why)
                         .send(context));
     }
 

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http;
 
+import dev.rollcall.agent.http.body.RejectedException;
 import io.netty.handler.codec.http.multipart.HttpPostRequestDecoder;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.vertx.core.http.HttpClosedException;
@@ -29,6 +30,15 @@ public final class RequestFailures {
     public static void respond(RoutingContext context, int maxBodyBytes, ErrorResponse response) {
         Throwable cause = context.failure();
         int status = context.statusCode();
+        if (cause instanceof RejectedException rejected) {
+            response.send(context, rejected.status(), String.valueOf(rejected.getMessage()));
+            return;
+        }
+        if (StoreErrors.of(cause) != null) {
+            Problem problem = StoreErrors.problem("the request to the store has failed", cause);
+            response.send(context, problem.status(), problem.detail());
+            return;
+        }
         // curl -d declares any body as a form, and a form of unknown length fails in the form decoder.
         if (status == 413 || cause instanceof HttpPostRequestDecoder.TooLongFormFieldException) {
             response.send(context, 413, "the body is larger than " + maxBodyBytes + " bytes");

@@ -76,6 +76,7 @@ class DiagnosticsRoutesTest {
         "PERMISSION_DENIED, 403",
         "USER_EMPTY, 401",
         "INVALID_AUTH_TOKEN, 401",
+        "AUTH_OLD_REVISION, 401",
         "TIMEOUT, 503",
         "NOT_SUPPORTED_FOR_LEARNER, 200"
     })

@@ -1,5 +1,7 @@
 package dev.rollcall.storage.api;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * Errors of the etcd API, which clients match by code and text. Source: etcd v3.6, {@code api/v3rpc/rpctypes/error.go}.
  */
@@ -76,6 +78,26 @@ public enum EtcdError {
     /** Creates an exception with this code and text. */
     public EtcdException exception() {
         return new EtcdException(code, text);
+    }
+
+    /**
+     * Returns the error that a call has failed with; null for any other failure. On the wire only the text identifies an
+     * error: many share a code, and the code of some differs between releases of etcd.
+     */
+    public static @Nullable EtcdError of(@Nullable Throwable failure) {
+        if (failure instanceof EtcdException exception) {
+            for (EtcdError error : values()) {
+                if (error.text.equals(exception.text())) {
+                    return error;
+                }
+            }
+        }
+        return null;
+    }
+
+    /** Whether a call has failed with this error; see {@link #of}. */
+    public boolean matches(@Nullable Throwable failure) {
+        return of(failure) == this;
     }
 
     /** gRPC status code. */

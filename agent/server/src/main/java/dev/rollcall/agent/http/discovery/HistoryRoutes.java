@@ -1,6 +1,7 @@
 package dev.rollcall.agent.http.discovery;
 
 import dev.rollcall.agent.http.Problem;
+import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.registry.history.HistoryEvent;
 import dev.rollcall.registry.history.HistoryReader;
 import dev.rollcall.registry.history.HistoryReader.Query;
@@ -66,8 +67,7 @@ public final class HistoryRoutes {
                 .onSuccess(result -> send(context, encode(query, result)))
                 .onFailure(cause -> {
                     requests.decrementAndGet();
-                    Problem.unavailable("the store cannot be read: " + cause.getMessage())
-                            .send(context);
+                    StoreErrors.problem("the store cannot be read", cause).send(context);
                 });
     }
 

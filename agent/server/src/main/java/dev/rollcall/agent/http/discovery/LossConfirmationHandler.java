@@ -1,6 +1,7 @@
 package dev.rollcall.agent.http.discovery;
 
 import dev.rollcall.agent.http.Problem;
+import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.json.JsonObject;
@@ -33,8 +34,7 @@ final class LossConfirmationHandler {
                     DiscoveryRoutes.json(
                             context, new JsonObject().put("service", service).put("removed", removed));
                 })
-                .onFailure(cause -> Problem.unavailable(
-                                "the store has not recorded the confirmation: " + cause.getMessage() + "; try again")
+                .onFailure(cause -> StoreErrors.problem("the store has not recorded the confirmation", cause)
                         .send(context));
     }
 }
