@@ -95,6 +95,7 @@ final class Discovery {
                 role.backend(),
                 AgentRole.as(config.auth().reader(), role.backend()),
                 ofQueries,
+                registry.table(),
                 config.identity().agentId(),
                 config.discovery().datacenter(),
                 blockingQueries);
@@ -110,7 +111,7 @@ final class Discovery {
                 new AgentInfo(
                         config.identity().agentId(),
                         config.discovery().datacenter(),
-                        voter,
+                        () -> voter,
                         () -> hostAddress,
                         new MemberList(own, probes)::get),
                 blockingQueries);

@@ -1,6 +1,8 @@
 package dev.rollcall.agent.process;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.rollcall.agent.client.Program;
@@ -13,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -23,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs Patroni and PostgreSQL with the configuration of the examples, on a cluster of three members. Only names, ports,
  * paths and times are replaced. Skipped if one of them is not installed.
  */
-@LongTest(seconds = 35)
+@LongTest(seconds = 100)
 class PatroniIT {
     private static final String PASSWORD = "change-me";
     private static final int ROWS = 1_000;
@@ -45,7 +48,8 @@ class PatroniIT {
         private final Path log;
         private final Program patroni;
 
-        Server(String name, int agent, Path programs) throws IOException {
+        /** @param settings changes the configuration */
+        Server(String name, int agent, UnaryOperator<String> settings) throws IOException {
             data = directory.resolve("postgres").resolve(name);
             log = directory.resolve("postgres").resolve(name + ".log");
             String config = Files.readString(Path.of("../../sidecar-examples/patroni/patroni.yml"))
@@ -55,11 +59,8 @@ class PatroniIT {
                     .replaceAll("[0-9.]+:5432", "127.0.0.1:" + ports.get(1))
                     .replace("10.0.0.0/24", "127.0.0.1/32")
                     .replace("/var/lib/postgresql/patroni", data.toString())
-                    .replaceAll("bin_dir: .*", "bin_dir: " + programs)
-                    .replaceAll("ttl: \\d+", "ttl: " + TTL_SECONDS)
-                    .replaceAll("loop_wait: \\d+", "loop_wait: 1")
-                    .replaceAll("retry_timeout: \\d+", "retry_timeout: 3");
-            Path file = Files.writeString(directory.resolve(name + ".yml"), config);
+                    .replaceAll("bin_dir: .*", "bin_dir: " + postgres().orElseThrow());
+            Path file = Files.writeString(directory.resolve(name + ".yml"), settings.apply(config));
             // PostgreSQL refuses to run as root.
             String user = isRoot() ? "setpriv --reuid=postgres --regid=postgres --init-groups " : "";
             patroni = Program.start(List.of(
@@ -75,8 +76,21 @@ class PatroniIT {
         }
 
         String query(String sql) throws IOException, InterruptedException {
-            String target = "host=127.0.0.1 port=" + ports.get(1) + " user=postgres password=" + PASSWORD;
-            return Program.run(0, List.of("psql", target, "-qtAc", sql)).strip();
+            return Program.run(0, List.of("psql", target(), "-qtAc", sql)).strip();
+        }
+
+        /** Tries to insert a row, and returns whether the server has committed it. */
+        boolean commits() throws IOException, InterruptedException {
+            String script = "psql \"$0\" -c 'INSERT INTO numbers VALUES (0)' || true";
+            return Program.run(0, List.of("sh", "-c", script, target())).contains("INSERT 0 1");
+        }
+
+        void awaitLog(String text) {
+            Await.until(log + " has: " + text, 90, () -> Files.readString(log).contains(text));
+        }
+
+        private String target() {
+            return "host=127.0.0.1 port=" + ports.get(1) + " user=postgres password=" + PASSWORD;
         }
 
         /** Kills PostgreSQL and Patroni, as if the host had failed. */
@@ -106,8 +120,7 @@ class PatroniIT {
     void start() throws Exception {
         Program.assume("patroni");
         Program.assume("psql");
-        Optional<Path> programs = postgres();
-        assumeTrue(programs.isPresent(), "postgresql is not installed: apt-get install postgresql");
+        assumeTrue(postgres().isPresent(), "postgresql is not installed: apt-get install postgresql");
         cluster = new TestCluster(directory);
         cluster.start();
         Path home = Files.createDirectory(directory.resolve("postgres"));
@@ -115,9 +128,6 @@ class PatroniIT {
         if (isRoot()) {
             Program.run(0, List.of("chown", "postgres", home.toString()));
         }
-        // One uses a client agent and the other a voter.
-        servers.add(new Server("pg1", TestCluster.VOTERS, programs.get()));
-        servers.add(new Server("pg2", 0, programs.get()));
     }
 
     /** Debian installs each version in a directory of its own, which is not on the PATH. */
@@ -145,6 +155,12 @@ class PatroniIT {
 
     @Test
     void replicaTakesOverWhenTheHostOfTheLeaderFails() throws Exception {
+        UnaryOperator<String> fast = config -> config.replaceAll("ttl: \\d+", "ttl: " + TTL_SECONDS)
+                .replaceAll("loop_wait: \\d+", "loop_wait: 1")
+                .replaceAll("retry_timeout: \\d+", "retry_timeout: 3");
+        // One uses a client agent and the other a voter.
+        servers.add(new Server("pg1", TestCluster.VOTERS, fast));
+        servers.add(new Server("pg2", 0, fast));
         Await.until("there is a leader", 60, () -> leader().isPresent());
         Server old = leader().orElseThrow();
         Server replica = servers.get(1 - servers.indexOf(old));
@@ -167,6 +183,48 @@ class PatroniIT {
         Await.until("the replica is the leader", 3 * TTL_SECONDS, replica::isLeader);
         replica.query("INSERT INTO numbers VALUES (0)");
         assertEquals(String.valueOf(ROWS + 1), replica.query(count));
+    }
+
+    /**
+     * With its default times, Patroni stops a primary 20 s after its last renewal, and requests a session with a TTL of 15 s.
+     */
+    @Test
+    void primaryThatIsCutOffFromConsulStopsBeforeTheReplicaCommits() throws Exception {
+        String modules = Program.run(
+                0,
+                List.of(
+                        "sh",
+                        "-c",
+                        "$(sed -n '1s/^#!//p' \"$(command -v patroni)\") -c 'import consul' || echo missing"));
+        assumeTrue(
+                !modules.contains("missing"),
+                "Patroni's client of Consul is not installed: apt-get install python3-consul");
+        UnaryOperator<String> consul = config -> config.replace("etcd3:", "consul:");
+        // The replica would not take over while it reaches the primary's Patroni.
+        String unreachable =
+                "connect_address: 127.0.0.1:" + TestCluster.ports(1).get(0);
+        Server old = new Server(
+                "pg1",
+                TestCluster.VOTERS,
+                config -> consul.apply(config).replaceFirst("connect_address: .*", unreachable));
+        servers.add(old);
+        old.awaitLog("the leader with the lock");
+        old.query("CREATE TABLE numbers (n int)");
+        Server replica = new Server("pg2", 0, consul);
+        servers.add(replica);
+        replica.awaitLog("following a leader");
+        Await.until(
+                "the replica has the table",
+                60,
+                () -> replica.query("SELECT count(*) FROM numbers").equals("0"));
+
+        cluster.agent(TestCluster.VOTERS).signal("STOP");
+        assertTrue(old.commits());
+
+        replica.awaitLog("promoted self to leader");
+        Await.until("the replica is the leader", replica::isLeader);
+        assertTrue(replica.commits());
+        assertFalse(old.commits(), "two servers accept writes");
     }
 
     private Optional<Server> leader() throws IOException, InterruptedException {

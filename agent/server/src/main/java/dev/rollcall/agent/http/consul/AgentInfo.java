@@ -2,6 +2,7 @@ package dev.rollcall.agent.http.consul;
 
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -9,13 +10,13 @@ import java.util.function.Supplier;
  *
  * @param name name of the agent
  * @param datacenter name of the datacenter, which includes all agents of the cluster
- * @param server whether the agent is a member that holds the store
+ * @param server returns whether the agent is a member that holds the store
  * @param address returns an address of this agent
  * @param members returns the members in the format of {@code /v1/members}
  */
 public record AgentInfo(
         String name,
         String datacenter,
-        boolean server,
+        BooleanSupplier server,
         Supplier<String> address,
         Supplier<Future<JsonArray>> members) {}

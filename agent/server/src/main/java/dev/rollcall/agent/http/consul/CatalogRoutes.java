@@ -3,6 +3,7 @@ package dev.rollcall.agent.http.consul;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.consul.TableQueries.Elements;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
+import dev.rollcall.registry.dns.DerivedLabel;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.ServiceView;
@@ -10,9 +11,9 @@ import dev.rollcall.registry.table.TableSnapshot;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
@@ -23,6 +24,7 @@ import java.util.SortedSet;
 import java.util.Spliterators;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
@@ -32,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 final class CatalogRoutes {
     private static final Elements<ServiceEntry> HEALTH = new Elements<>(Schema.HEALTH, ServiceEntry::healthJson);
     private static final Elements<ServiceEntry> CATALOG = new Elements<>(Schema.CATALOG, ServiceEntry::catalogJson);
+    private static final Elements<ServiceEntry> SERVICES = new Elements<>(Schema.SERVICES, ServiceEntry::serviceJson);
     private static final Elements<Node> NODES = new Elements<>(Schema.NODES, Node::json);
     private static final Elements<Check> CHECKS = new Elements<>(Schema.CHECKS, Check::json);
 
@@ -53,9 +56,9 @@ final class CatalogRoutes {
     }
 
     void services(RoutingContext context) {
-        Topic topic = Topic.all(table, snapshot -> serviceTags.of(snapshot).index());
         Predicate<ServiceEntry> nodeMeta = nodeMeta(context);
         if (!TableQueries.hasFilter(context) && !hasNodeMeta(context)) {
+            Topic topic = Topic.all(table, snapshot -> serviceTags.of(snapshot).index());
             queries.await(context, topic, snapshot -> {
                 SortedMap<String, SortedSet<String>> tags =
                         serviceTags.of(snapshot).tags();
@@ -63,12 +66,14 @@ final class CatalogRoutes {
             });
             return;
         }
-        queries.query(context, topic, CATALOG, snapshot -> entries(snapshot).filter(nodeMeta), entries -> {
-            SortedMap<String, SortedSet<String>> tags = new TreeMap<>();
-            entries.forEach(entry -> tags.computeIfAbsent(entry.name(), ignored -> new TreeSet<>())
-                    .addAll(entry.instance().tags()));
-            queries.send(context, encode(context, tags));
-        });
+        // A filter can test any field of an instance.
+        queries.query(
+                context, everything, CATALOG, snapshot -> entries(snapshot).filter(nodeMeta), entries -> {
+                    SortedMap<String, SortedSet<String>> tags = new TreeMap<>();
+                    entries.forEach(entry -> tags.computeIfAbsent(entry.name(), ignored -> new TreeSet<>())
+                            .addAll(entry.instance().tags()));
+                    queries.send(context, encode(context, tags));
+                });
     }
 
     private static Iterator<Buffer> encode(RoutingContext context, SortedMap<String, SortedSet<String>> tags) {
@@ -83,13 +88,13 @@ final class CatalogRoutes {
 
     /** Instances of one service in any status. */
     void service(RoutingContext context) {
-        String name = Labels.of(context.pathParam("name"));
+        String name = DerivedLabel.of(context.pathParam("name"));
         Predicate<ServiceEntry> selected = tags(context).and(nodeMeta(context));
         queries.list(
                 context,
                 Topic.service(table, name),
                 CATALOG,
-                snapshot -> entries(snapshot.service(name)).filter(selected));
+                snapshot -> nearFirst(context, snapshot.service(name)).filter(selected));
     }
 
     void nodes(RoutingContext context) {
@@ -102,36 +107,49 @@ final class CatalogRoutes {
     }
 
     void node(RoutingContext context) {
-        String name = context.pathParam("name");
-        queries.await(context, everything, snapshot -> {
-            Node node = find(snapshot, name);
-            JsonObject services = new JsonObject();
-            entriesOf(snapshot, name).forEach(entry -> services.put(entry.id(), entry.serviceJson()));
-            ConsulResponse.json(
-                    context,
-                    node == null
-                            ? null
-                            : new JsonObject().put("Node", node.json()).put("Services", services));
-        });
+        servicesOfNode(
+                context,
+                "null",
+                "{",
+                entry -> Json.encode(entry.id()) + ":" + entry.serviceJson().encode(),
+                "}");
     }
 
     void nodeServices(RoutingContext context) {
+        servicesOfNode(
+                context,
+                "{\"Node\":null,\"Services\":[]}",
+                "[",
+                entry -> entry.serviceJson().encode(),
+                "]");
+    }
+
+    /**
+     * Sends a node and its services, which are enclosed in {@code open} and {@code close}.
+     *
+     * @param unknown response for an unknown node
+     */
+    private void servicesOfNode(
+            RoutingContext context, String unknown, String open, Function<ServiceEntry, String> encode, String close) {
         String name = context.pathParam("name");
-        queries.await(context, everything, snapshot -> {
-            Node node = find(snapshot, name);
-            JsonArray services = new JsonArray();
-            entriesOf(snapshot, name).forEach(entry -> services.add(entry.serviceJson()));
-            ConsulResponse.json(
+        String space = context.request().params().contains("pretty") ? "\n  " : "";
+        queries.query(context, everything, SERVICES, snapshot -> entriesOf(snapshot, name), entries -> {
+            Node node = find(table.snapshot(), name);
+            if (node == null) {
+                ConsulResponse.jsonHead(context).end(unknown);
+                return;
+            }
+            String head = "{\"Node\":" + node.json().encode() + ",\"Services\":" + open;
+            queries.send(
                     context,
-                    new JsonObject()
-                            .put("Node", node == null ? null : node.json())
-                            .put("Services", services));
+                    new ListResponses.Format<ServiceEntry>(head, entry -> space + encode.apply(entry), close + "}")
+                            .parts(entries.iterator()));
         });
     }
 
     /** Instances of one service with their health checks. */
     void health(RoutingContext context) {
-        String name = Labels.of(context.pathParam("name"));
+        String name = DerivedLabel.of(context.pathParam("name"));
         String passing = context.request().getParam("passing");
         if (passing != null
                 && !List.of("", "true", "false", "1", "0", "t", "f").contains(passing.toLowerCase(Locale.ROOT))) {
@@ -144,14 +162,14 @@ final class CatalogRoutes {
                 context,
                 Topic.service(table, name),
                 HEALTH,
-                snapshot -> entries(snapshot.service(name))
+                snapshot -> nearFirst(context, snapshot.service(name))
                         .filter(selected)
                         .filter(entry ->
                                 !onlyPassing || Check.worst(entry.checks()).equals(Check.PASSING)));
     }
 
     void checksOfService(RoutingContext context) {
-        String name = Labels.of(context.pathParam("name"));
+        String name = DerivedLabel.of(context.pathParam("name"));
         Predicate<ServiceEntry> selected = nodeMeta(context);
         queries.list(
                 context,
@@ -235,6 +253,15 @@ final class CatalogRoutes {
 
     private Stream<ServiceEntry> entries(ServiceView view) {
         return view.instances().stream().map(instance -> entry(instance, view.index()));
+    }
+
+    /** There are no network coordinates, so {@code near} only moves the instances of its node to the front. */
+    private Stream<ServiceEntry> nearFirst(RoutingContext context, ServiceView view) {
+        String near = context.request().getParam("near", "");
+        String node = near.equals("_agent") ? agent.name() : near;
+        return view.instances().stream()
+                .sorted(Comparator.comparing(instance -> !instance.agent().id().equalsIgnoreCase(node)))
+                .map(instance -> entry(instance, view.index()));
     }
 
     private ServiceEntry entry(Instance instance, long index) {

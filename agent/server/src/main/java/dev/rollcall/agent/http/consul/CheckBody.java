@@ -3,7 +3,6 @@ package dev.rollcall.agent.http.consul;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTls;
-import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.StatusCodes;
@@ -17,8 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class CheckBody {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration SCRIPT_TIMEOUT = Duration.ofSeconds(30);
-    private static final List<String> UNSUPPORTED =
-            List.of("UDP", "H2PING", "DockerContainerID", "OSService", "AliasNode", "AliasService", "Shell");
+    private static final List<String> TYPES = List.of("HTTP", "TCP", "GRPC", "ScriptArgs", "Args", "TTL");
 
     private CheckBody() {}
 
@@ -30,6 +28,18 @@ final class CheckBody {
      * @throws InvalidServiceException if the definition is invalid or has an unsupported type
      */
     static CheckDefinition parse(JsonBody body, String defaultId, String defaultName) {
+        body.refuse(
+                "use TTL, HTTP, TCP, GRPC or Args",
+                "Script",
+                "UDP",
+                "H2PING",
+                "DockerContainerID",
+                "OSService",
+                "AliasNode",
+                "AliasService",
+                "ProxyHTTP",
+                "ProxyGRPC");
+        body.refuseScopes();
         CheckAction action = action(body);
         CheckDefinition.Builder check = CheckDefinition.of(action)
                 .id(id(body, defaultId))
@@ -37,23 +47,42 @@ final class CheckBody {
                 .notes(body.text("Notes"))
                 .initialStatus(initialStatus(body.text("Status")))
                 .rise(Math.max(1, body.number("SuccessBeforePassing")))
-                .fall(Math.max(1, body.number("FailuresBeforeCritical")));
+                .fall(Math.max(1, body.number("FailuresBeforeCritical")))
+                .warnAfter(Math.max(0, body.number("FailuresBeforeWarning")));
         if (action.type() != CheckAction.Type.TTL) {
-            Duration interval = body.duration("Interval", Duration.ZERO);
+            Duration interval = body.duration("Interval");
             if (interval.isZero()) {
                 throw new InvalidServiceException(
                         "Invalid check: Interval must be > 0 for Script, HTTP, TCP or gRPC checks");
             }
-            Duration timeout =
-                    body.duration("Timeout", action.type() == CheckAction.Type.COMMAND ? SCRIPT_TIMEOUT : TIMEOUT);
+            Duration timeout = body.duration("Timeout");
+            if (timeout.isZero()) {
+                timeout = action.type() == CheckAction.Type.COMMAND ? SCRIPT_TIMEOUT : TIMEOUT;
+            }
             check.interval(interval).timeout(timeout);
         }
-        Duration deregisterAfter = body.duration("DeregisterCriticalServiceAfter", Duration.ZERO);
+        Duration deregisterAfter = body.duration("DeregisterCriticalServiceAfter");
         if (!deregisterAfter.isZero()) {
             // Consul raises shorter times as well.
             boolean tooShort = deregisterAfter.compareTo(CheckDefinition.MIN_DEREGISTER_AFTER) < 0;
             check.deregisterAfter(tooShort ? CheckDefinition.MIN_DEREGISTER_AFTER : deregisterAfter);
         }
+        // Options of other types of checks, which Consul ignores as well.
+        body.ignore(
+                "Interval",
+                "Timeout",
+                "Method",
+                "Header",
+                "Body",
+                "DisableRedirects",
+                "TLSSkipVerify",
+                "TLSServerName",
+                "TCPUseTLS",
+                "GRPCUseTLS",
+                "H2PingUseTLS",
+                "Shell");
+        body.ignore("ID", "ServiceID", "Token", "OutputMaxSize");
+        body.refuseUnread();
         return check.build();
     }
 
@@ -73,11 +102,10 @@ final class CheckBody {
     }
 
     private static CheckAction action(JsonBody body) {
-        for (String type : UNSUPPORTED) {
-            if (body.has(type) && !body.text(type).isEmpty()) {
-                throw new InvalidServiceException(
-                        "Invalid check: " + type + " is not supported; use TTL, HTTP, TCP, GRPC or Args");
-            }
+        List<String> types = TYPES.stream().filter(body::isSet).toList();
+        if (types.size() > 1 && !types.equals(List.of("ScriptArgs", "Args"))) {
+            throw new InvalidServiceException(
+                    "Invalid check: " + String.join(" and ", types) + " cannot be combined: use a check for each");
         }
         if (!body.text("HTTP").isEmpty()) {
             String url = body.text("HTTP");
@@ -92,16 +120,16 @@ final class CheckBody {
                     tls(body, url.regionMatches(true, 0, "https://", 0, 8)));
         }
         if (!body.text("TCP").isEmpty()) {
-            return new CheckAction.Tcp(HostPort.parse(body.text("TCP")), tls(body, body.flag("TCPUseTLS")));
+            return CheckAction.tcp(body.text("TCP"), tls(body, body.flag("TCPUseTLS")));
         }
         if (!body.text("GRPC").isEmpty()) {
             return CheckAction.grpc(body.text("GRPC"), tls(body, body.flag("GRPCUseTLS")));
         }
-        List<String> args = body.has("ScriptArgs") ? body.texts("ScriptArgs") : body.texts("Args");
+        List<String> args = body.isSet("ScriptArgs") ? body.texts("ScriptArgs") : body.texts("Args");
         if (!args.isEmpty()) {
             return new CheckAction.Command(args);
         }
-        Duration ttl = body.duration("TTL", Duration.ZERO);
+        Duration ttl = body.duration("TTL");
         if (ttl.isZero()) {
             throw new InvalidServiceException(
                     "Invalid check: TTL must be > 0 for TTL checks, or the check needs HTTP," + " TCP, GRPC or Args");
@@ -110,7 +138,7 @@ final class CheckBody {
     }
 
     private static @Nullable CheckTls tls(JsonBody body, boolean used) {
-        return used ? new CheckTls(null, !body.flag("TLSSkipVerify")) : null;
+        return used ? new CheckTls(null, !body.flag("TLSSkipVerify")).withServerName(body.text("TLSServerName")) : null;
     }
 
     private static Map<String, List<String>> headers(JsonBody body) {

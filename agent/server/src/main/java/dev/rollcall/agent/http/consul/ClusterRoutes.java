@@ -1,6 +1,8 @@
 package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.agent.config.Version;
+import dev.rollcall.agent.http.StoreErrors;
+import dev.rollcall.agent.http.consul.TableQueries.Elements;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.net.Authority;
 import dev.rollcall.registry.table.EndpointTable;
@@ -22,6 +24,7 @@ final class ClusterRoutes {
     private static final long CACHE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final int SERF_PORT = 8301;
+    private static final Elements<JsonObject> MEMBERS = new Elements<>(Schema.MEMBERS, member -> member);
 
     private final AgentInfo agent;
     private final EndpointTable table;
@@ -70,7 +73,7 @@ final class ClusterRoutes {
     /** The members of the cluster, and the agents that have registered services. */
     void members(RoutingContext context) {
         members(context, members -> {
-            JsonArray all = new JsonArray();
+            List<JsonObject> all = new ArrayList<>();
             TreeSet<String> listed = new TreeSet<>();
             for (JsonObject member : objects(members)) {
                 String name = member.getString("name");
@@ -83,7 +86,7 @@ final class ClusterRoutes {
                     all.add(member(node.name(), node.address(), "node"));
                 }
             }
-            ConsulResponse.json(context, all);
+            queries.select(context, MEMBERS, all::stream, found -> ConsulResponse.json(context, found.toList()));
         });
     }
 
@@ -98,12 +101,17 @@ final class ClusterRoutes {
                                         .put("PrimaryDatacenter", agent.datacenter())
                                         .put("NodeName", agent.name())
                                         .put("NodeID", Node.id(agent.name()))
-                                        .put("Server", agent.server())
+                                        .put("Server", agent.server().getAsBoolean())
                                         .put("Revision", "rollcall-" + Version.ROLLCALL)
                                         .put("Version", Version.CONSUL))
                         .put("DebugConfig", new JsonObject())
                         .putNull("Coord")
-                        .put("Member", member(agent.name(), agent.address().get(), agent.server() ? "consul" : "node"))
+                        .put(
+                                "Member",
+                                member(
+                                        agent.name(),
+                                        agent.address().get(),
+                                        agent.server().getAsBoolean() ? "consul" : "node"))
                         .put("Stats", new JsonObject())
                         .put("Meta", new JsonObject()));
     }
@@ -135,6 +143,8 @@ final class ClusterRoutes {
                 .onComplete(members -> eventLoop.runOnContext(ignored -> {
                     if (members.succeeded()) {
                         respond.accept(members.result());
+                    } else if (StoreErrors.isDenied(members.cause())) {
+                        context.fail(members.cause());
                     } else {
                         ConsulResponse.error(
                                 context,

@@ -3,8 +3,11 @@ package dev.rollcall.agent.http.consul;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.ListResponses;
-import dev.rollcall.agent.http.RequestFailures;
+import dev.rollcall.agent.http.body.BodyMemory;
+import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.agent.http.consul.common.BlockingQueryLimit;
+import dev.rollcall.agent.http.consul.common.CommonParameters;
+import dev.rollcall.agent.http.consul.common.ConsulErrors;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.consul.common.WaitingRequests;
 import dev.rollcall.registry.Registry;
@@ -14,7 +17,6 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
-import io.vertx.ext.web.handler.BodyHandler;
 import java.util.List;
 
 /**
@@ -28,7 +30,8 @@ public final class ConsulRoutes {
      */
     private static final int MAX_LISTS = BlockingQueryLimit.MAX;
 
-    static final int MAX_BODY_BYTES = 16 << 10;
+    /** As in Consul. */
+    static final int MAX_BODY_BYTES = 512 << 10;
 
     /** Parts of Consul that this agent does not have. */
     private static final List<String> UNSUPPORTED = List.of(
@@ -67,6 +70,8 @@ public final class ConsulRoutes {
             "snapshot",
             "txn");
 
+    private final BodyReader bodies =
+            new BodyReader(new BodyMemory(Runtime.getRuntime().maxMemory() / 32), MAX_BODY_BYTES);
     private final ListResponses lists;
     private final CatalogRoutes catalog;
     private final ClusterRoutes cluster;
@@ -129,12 +134,13 @@ public final class ConsulRoutes {
         put(router, "/v1/agent/check/update/:id", registration::update);
     }
 
-    private static void put(Router router, String path, Handler<RoutingContext> handler) {
+    private void put(Router router, String path, Handler<RoutingContext> handler) {
         route(router, path)
                 .method(HttpMethod.PUT)
-                .failureHandler(ConsulRoutes::fail)
-                .handler(BodyHandler.create(false).setBodyLimit(MAX_BODY_BYTES))
+                .failureHandler(context -> ConsulErrors.send(context, MAX_BODY_BYTES))
                 .handler(new CrossOriginFilter(ConsulResponse::error))
+                .handler(CommonParameters::check)
+                .handler(JsonBody.reader(bodies))
                 .handler(handler);
         route(router, path).handler(context -> refuseMethod(context, "OPTIONS,PUT"));
     }
@@ -143,7 +149,8 @@ public final class ConsulRoutes {
         route(router, path)
                 .method(HttpMethod.GET)
                 .method(HttpMethod.HEAD)
-                .failureHandler(ConsulRoutes::fail)
+                .failureHandler(context -> ConsulErrors.send(context, MAX_BODY_BYTES))
+                .handler(CommonParameters::check)
                 .handler(handler);
         route(router, path).handler(context -> refuseMethod(context, "OPTIONS,GET"));
     }
@@ -171,9 +178,5 @@ public final class ConsulRoutes {
                 context,
                 404,
                 "/v1/" + path + " of Consul is not supported by Rollcall; docs/consul.md lists what is\n");
-    }
-
-    private static void fail(RoutingContext context) {
-        RequestFailures.respond(context, MAX_BODY_BYTES, ConsulResponse::error);
     }
 }

@@ -1,11 +1,17 @@
 package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.agent.config.GoDuration;
+import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.JsonSize;
+import io.vertx.core.Future;
+import io.vertx.core.Handler;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.RoutingContext;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,29 +20,54 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A JSON object of a request. As in Consul, {@code EnableTagOverride}, {@code enable_tag_override} and {@code
- * enabletagoverride} name the same field, null is the same as a missing field, and unknown fields are ignored.
+ * enabletagoverride} name the same field, and null is the same as a missing field. It remembers which fields were read, so that
+ * {@link #refuseUnread} finds those that would have no effect.
  */
 final class JsonBody {
+    private static final String BODY = JsonBody.class.getName();
+    private static final int MAX_QUOTED = 64;
+
     private final Map<String, Object> fields = new HashMap<>();
+    /** Names as given, by normalized name. */
+    private final Map<String, String> unread = new LinkedHashMap<>();
 
     JsonBody(JsonObject json) {
         json.forEach(field -> {
             if (field.getValue() != null) {
                 fields.put(normalized(field.getKey()), field.getValue());
+                unread.put(normalized(field.getKey()), field.getKey());
             }
         });
     }
 
+    /** Returns a handler that reads the body for {@link #of}. */
+    static Handler<RoutingContext> reader(BodyReader bodies) {
+        return context -> bodies.read(context, body -> {
+                    context.put(BODY, Buffer.buffer(body));
+                    context.next();
+                    return Future.succeededFuture();
+                })
+                .onFailure(context::fail);
+    }
+
+    /** Parses the body of a request, once, so that a request that waits for the store does not hold it. */
+    static JsonBody of(RoutingContext context) {
+        return parse(context.<Buffer>remove(BODY));
+    }
+
     /** @throws InvalidServiceException if the body is not a JSON object */
     static JsonBody parse(@Nullable Buffer body) {
+        Buffer bytes = body == null ? Buffer.buffer() : body;
+        JsonSize.require("the body", bytes.toString());
         JsonObject json;
         try {
-            json = new JsonObject(body == null ? Buffer.buffer() : body);
+            json = new JsonObject(bytes);
         } catch (DecodeException malformed) {
             throw new InvalidServiceException("Request decode failed: the body is not a JSON object");
         }
@@ -52,8 +83,73 @@ final class JsonBody {
         return name.replace("_", "").toLowerCase(Locale.ROOT);
     }
 
+    private @Nullable Object read(String name) {
+        unread.remove(normalized(name));
+        return fields.get(normalized(name));
+    }
+
     boolean has(String name) {
-        return fields.containsKey(normalized(name));
+        return read(name) != null;
+    }
+
+    /** Whether a field has a value other than its zero value, which many clients send for fields that are not set. */
+    boolean isSet(String name) {
+        return !isZero(read(name));
+    }
+
+    /** Whether any field is set. */
+    boolean isSet() {
+        return !fields.values().stream().allMatch(JsonBody::isZero);
+    }
+
+    private static boolean isZero(@Nullable Object value) {
+        if (value instanceof JsonObject object) {
+            return object.stream().allMatch(field -> isZero(field.getValue()));
+        }
+        if (value instanceof JsonArray array) {
+            return array.isEmpty();
+        }
+        if (value instanceof Number number) {
+            return number.doubleValue() == 0;
+        }
+        return value == null || value.equals(false) || value.equals("") || value.equals("0s");
+    }
+
+    /** Accepts fields that need no effect. */
+    void ignore(String... names) {
+        List.of(names).forEach(this::read);
+    }
+
+    /**
+     * Refuses fields that are set.
+     *
+     * @param advice what to use instead
+     */
+    void refuse(String advice, String... names) {
+        for (String name : names) {
+            if (isSet(name)) {
+                throw new InvalidServiceException(name + " is not supported: " + advice);
+            }
+        }
+    }
+
+    /** Refuses any namespace and partition but the default. */
+    void refuseScopes() {
+        for (String name : List.of("Namespace", "Partition")) {
+            if (!text(name).equals("default")) {
+                refuse("use default, or leave it out", name);
+            }
+        }
+    }
+
+    /** Refuses fields that are set and were not read, as Consul refuses unknown ones. */
+    void refuseUnread() {
+        unread.forEach((name, given) -> {
+            if (!isZero(fields.get(name))) {
+                throw new InvalidServiceException("Request decode failed: unknown field "
+                        + Json.encode(given.substring(0, Math.min(given.length(), MAX_QUOTED))));
+            }
+        });
     }
 
     String text(String name) {
@@ -72,15 +168,15 @@ final class JsonBody {
         return number.intValue();
     }
 
-    /** Returns a duration: a text such as {@code 10s}, or a number of nanoseconds. */
-    Duration duration(String name, Duration defaultValue) {
-        Object value = fields.get(normalized(name));
+    /** Returns a duration: a text such as {@code 10s}, or a number of nanoseconds. Zero if it is missing or negative. */
+    Duration duration(String name) {
+        Object value = read(name);
         if (value instanceof Number nanos) {
-            return Duration.ofNanos(nanos.longValue());
+            return Duration.ofNanos(Math.max(0, nanos.longValue()));
         }
         String text = text(name);
-        if (text.isEmpty()) {
-            return defaultValue;
+        if (text.isEmpty() || (text.startsWith("-") && GoDuration.parse(text.substring(1)) != null)) {
+            return Duration.ZERO;
         }
         Duration duration = GoDuration.parse(text);
         if (duration == null) {
@@ -92,10 +188,10 @@ final class JsonBody {
 
     List<String> texts(String name) {
         return list(name, value -> {
-            if (value instanceof String text) {
-                return text;
+            if (value != null && !(value instanceof String)) {
+                throw invalid(name, "a list of strings");
             }
-            throw invalid(name, "a list of strings");
+            return Objects.toString(value, "");
         });
     }
 
@@ -108,7 +204,7 @@ final class JsonBody {
         });
     }
 
-    private <T> List<T> list(String name, Function<Object, T> element) {
+    private <T> List<T> list(String name, Function<@Nullable Object, T> element) {
         List<T> list = new ArrayList<>();
         get(name, JsonArray.class, "a list", new JsonArray()).forEach(value -> list.add(element.apply(value)));
         return list;
@@ -121,16 +217,16 @@ final class JsonBody {
     Map<String, String> textMap(String name) {
         Map<String, String> map = new LinkedHashMap<>();
         object(name).forEach(entry -> {
-            if (!(entry.getValue() instanceof String text)) {
+            if (entry.getValue() != null && !(entry.getValue() instanceof String)) {
                 throw invalid(name, "an object with strings");
             }
-            map.put(entry.getKey(), text);
+            map.put(entry.getKey(), Objects.toString(entry.getValue(), ""));
         });
         return map;
     }
 
     private <T> T get(String name, Class<T> type, String expected, T defaultValue) {
-        Object value = fields.get(normalized(name));
+        Object value = read(name);
         if (value instanceof Map<?, ?> map) {
             Map<String, Object> copy = new LinkedHashMap<>();
             map.forEach((key, inner) -> copy.put(String.valueOf(key), inner));

@@ -3,6 +3,7 @@ package dev.rollcall.agent.http.consul;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.check.CheckView;
+import dev.rollcall.registry.dns.DerivedLabel;
 import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.local.NotSavedException;
@@ -51,8 +52,7 @@ final class RegistrationRoutes {
 
     void register(RoutingContext context) {
         run(context, () -> {
-            ServiceDefinition definition =
-                    ServiceBody.parse(JsonBody.parse(context.body().buffer()), agent);
+            ServiceDefinition definition = ServiceBody.parse(JsonBody.of(context), agent);
             boolean replace = flag(context, "replace-existing-checks");
             String label = Objects.requireNonNull(definition.id());
             return requireNotConfigured(label)
@@ -66,7 +66,7 @@ final class RegistrationRoutes {
         return services.list().map(all -> {
             for (LocalService other : all) {
                 String id = other.instance().id();
-                if (other.configured() && Labels.ofInstance(id, agent).equals(label)) {
+                if (other.configured() && DerivedLabel.ofInstance(id, agent).equals(label)) {
                     throw new InvalidServiceException(
                             "service ID \"" + id
                                     + "\" is defined by the agent's flags or services file: change it there, or use another ID");
@@ -80,11 +80,11 @@ final class RegistrationRoutes {
     private Future<Void> deregisterOthers(String name, String label) {
         return registered()
                 .compose(all -> Future.join(all.stream()
-                                .filter(other ->
-                                        Labels.ofInstance(other.id(), agent).equals(label)
-                                                && !(other.name().equals(name)
-                                                        && other.label().equals(label))
-                                                && !other.service().configured())
+                                .filter(other -> DerivedLabel.ofInstance(other.id(), agent)
+                                                .equals(label)
+                                        && !(other.name().equals(name)
+                                                && other.label().equals(label))
+                                        && !other.service().configured())
                                 .map(other -> withinTime(services.deregister(other.name(), other.label())))
                                 .toList())
                         .mapEmpty());
@@ -116,7 +116,7 @@ final class RegistrationRoutes {
 
     void registerCheck(RoutingContext context) {
         run(context, () -> {
-            JsonBody body = JsonBody.parse(context.body().buffer());
+            JsonBody body = JsonBody.of(context);
             String serviceId = body.text("ServiceID");
             if (body.text("Name").isEmpty()) {
                 throw new InvalidServiceException("Missing check name");
@@ -136,37 +136,35 @@ final class RegistrationRoutes {
     }
 
     void pass(RoutingContext context) {
-        report(context, () -> Status.PASSING, () -> context.request().getParam("note", ""));
+        run(context, () -> report(context, Status.PASSING, context.request().getParam("note", "")));
     }
 
     void warn(RoutingContext context) {
-        report(context, () -> Status.WARNING, () -> context.request().getParam("note", ""));
+        run(context, () -> report(context, Status.WARNING, context.request().getParam("note", "")));
     }
 
     void fail(RoutingContext context) {
-        report(context, () -> Status.CRITICAL, () -> context.request().getParam("note", ""));
+        run(context, () -> report(context, Status.CRITICAL, context.request().getParam("note", "")));
     }
 
     void update(RoutingContext context) {
-        report(
-                context,
-                () -> switch (JsonBody.parse(context.body().buffer()).text("Status")) {
-                    case Check.PASSING -> Status.PASSING;
-                    case Check.WARNING -> Status.WARNING;
-                    case Check.CRITICAL -> Status.CRITICAL;
-                    default ->
-                        throw new InvalidServiceException("Invalid check status: use passing, warning or critical");
-                },
-                () -> JsonBody.parse(context.body().buffer()).text("Output"));
+        run(context, () -> {
+            JsonBody body = JsonBody.of(context);
+            Status status = switch (body.text("Status")) {
+                case Check.PASSING -> Status.PASSING;
+                case Check.WARNING -> Status.WARNING;
+                case Check.CRITICAL -> Status.CRITICAL;
+                default -> throw new InvalidServiceException("Invalid check status: use passing, warning or critical");
+            };
+            String output = body.text("Output");
+            body.refuseUnread();
+            return report(context, status, output);
+        });
     }
 
-    private void report(RoutingContext context, Supplier<Status> status, Supplier<String> output) {
+    private Future<Void> report(RoutingContext context, Status status, String output) {
         String id = context.pathParam("id");
-        run(context, () -> {
-            Status reported = status.get();
-            String text = output.get();
-            return change(check(id), service -> services.report(service.name(), service.label(), id, reported, text));
-        });
+        return change(check(id), service -> services.report(service.name(), service.label(), id, status, output));
     }
 
     private void withService(RoutingContext context, Function<Registered, Future<Void>> change) {

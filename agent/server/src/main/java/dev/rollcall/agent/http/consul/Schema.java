@@ -48,6 +48,13 @@ final class Schema {
     /** Elements of {@code /v1/agent/services}. */
     static final Schema SERVICES = new Schema().service("", "Service");
 
+    /** Elements of {@code /v1/agent/members}. */
+    static final Schema MEMBERS = new Schema()
+            .texts("", "Name", "Addr")
+            .put("Port", Kind.NUMBER)
+            .put("Status", Kind.NUMBER)
+            .put("Tags", Kind.MAP);
+
     private final Map<String, Kind> fields = new TreeMap<>();
 
     private Schema() {}

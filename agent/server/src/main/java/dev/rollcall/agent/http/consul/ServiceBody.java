@@ -1,10 +1,12 @@
 package dev.rollcall.agent.http.consul;
 
+import dev.rollcall.registry.dns.DerivedLabel;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Converts service definitions of Consul clients. */
 final class ServiceBody {
@@ -25,18 +27,14 @@ final class ServiceBody {
         if (name.isEmpty()) {
             throw new InvalidServiceException("Missing service name");
         }
-        if (!List.of("", "typical").contains(body.text("Kind"))
-                || new JsonBody(body.object("Connect")).has("SidecarService")) {
-            throw new InvalidServiceException(
-                    "Invalid service: proxies and gateways of Consul's service mesh are not supported");
-        }
+        refuseUnsupported(body);
         String id = body.text("ID").isEmpty() ? name : body.text("ID");
         if (Math.max(name.length(), id.length()) > MAX_NAME) {
             throw new InvalidServiceException(
                     "Invalid service: its name or id is longer than " + MAX_NAME + " characters");
         }
-        ServiceDefinition.Builder service = ServiceDefinition.named(Labels.of(name))
-                .id(Labels.ofInstance(id, agent))
+        ServiceDefinition.Builder service = ServiceDefinition.named(DerivedLabel.of(name))
+                .id(DerivedLabel.ofInstance(id, agent))
                 .address(body.text("Address").isEmpty() ? null : body.text("Address"))
                 .port(body.number("Port"))
                 .zone(new JsonBody(body.object("Locality")).text("Zone"))
@@ -44,40 +42,71 @@ final class ServiceBody {
                 .consul(attributes(body, name, id));
         body.texts("Tags").stream().filter(tag -> !tag.isEmpty()).distinct().forEach(service::tag);
         body.textMap("Meta").forEach(service::meta);
-        int passing = new JsonBody(body.object("Weights")).number("Passing");
-        if (passing > 0) {
-            service.weight((int) Math.min(MAX_WEIGHT, (long) passing * ServiceEntry.WEIGHT_UNIT));
+        JsonObject weights = weights(new JsonBody(body.object("Weights")));
+        if (weights != null) {
+            service.weight(Math.min(MAX_WEIGHT, weights.getInteger("Passing") * ServiceEntry.WEIGHT_UNIT));
         }
         List<JsonBody> checks = new ArrayList<>(body.objects("Checks"));
-        JsonObject check = body.object("Check");
-        if (!check.isEmpty()) {
-            checks.add(new JsonBody(check));
+        JsonBody check = new JsonBody(body.object("Check"));
+        if (check.isSet()) {
+            checks.add(0, check);
         }
         for (int number = 1; number <= checks.size(); number++) {
             String defaultId = "service:" + id + (checks.size() == 1 ? "" : ":" + number);
             service.check(CheckBody.parse(checks.get(number - 1), defaultId, Check.defaultName(name)));
         }
+        // There are no ACLs. The others are fields of a service that the client has read.
+        body.ignore("Token", "Service", "Datacenter", "ContentHash", "CreateIndex", "ModifyIndex");
+        body.refuseUnread();
         return service.build();
+    }
+
+    private static void refuseUnsupported(JsonBody body) {
+        JsonBody connect = new JsonBody(body.object("Connect"));
+        // An empty SidecarService requests a proxy with default settings.
+        if (!List.of("", "typical").contains(body.text("Kind"))
+                || connect.isSet()
+                || connect.has("SidecarService")
+                || body.isSet("Proxy")) {
+            throw new InvalidServiceException(
+                    "Invalid service: Consul's service mesh is not supported: leave out Kind, Connect and Proxy");
+        }
+        body.refuse("use Port, with one service for each port", "Ports");
+        body.refuse("use Address and Port", "SocketPath");
+        body.refuse("leave it out", "PeerName");
+        body.refuseScopes();
+    }
+
+    /** Returns the weights as Consul reports them; null if they are not set. */
+    private static @Nullable JsonObject weights(JsonBody weights) {
+        int passing = weights.number("Passing");
+        int warning = weights.number("Warning");
+        weights.refuseUnread();
+        if (Math.min(passing, warning) < 0 || Math.max(passing, warning) > MAX_WEIGHT) {
+            throw new InvalidServiceException("Invalid Weights: use 1 to " + MAX_WEIGHT + ", for Warning also 0");
+        }
+        return weights.isSet()
+                ? new JsonObject().put("Passing", Math.max(1, passing)).put("Warning", warning)
+                : null;
     }
 
     /** Returns the attributes that the registry does not have. */
     private static String attributes(JsonBody body, String name, String id) {
         JsonObject attributes = new JsonObject().put(Attributes.ID, id);
-        if (!Labels.of(name).equals(name)) {
+        if (!DerivedLabel.of(name).equals(name)) {
             attributes.put(Attributes.NAME, name);
         }
         if (!body.object("TaggedAddresses").isEmpty()) {
             attributes.put(Attributes.TAGGED_ADDRESSES, taggedAddresses(body.object("TaggedAddresses")));
         }
-        if (!body.object("Weights").isEmpty()) {
-            JsonBody weights = new JsonBody(body.object("Weights"));
-            attributes.put(
-                    Attributes.WEIGHTS,
-                    new JsonObject()
-                            .put("Passing", Math.max(1, weights.number("Passing")))
-                            .put("Warning", Math.max(0, weights.number("Warning"))));
+        JsonObject weights = weights(new JsonBody(body.object("Weights")));
+        if (weights != null) {
+            attributes.put(Attributes.WEIGHTS, weights);
         }
-        String region = new JsonBody(body.object("Locality")).text("Region");
+        JsonBody locality = new JsonBody(body.object("Locality"));
+        String region = locality.text("Region");
+        locality.ignore("Zone");
+        locality.refuseUnread();
         if (!region.isEmpty()) {
             attributes.put(Attributes.REGION, region);
         }
@@ -98,6 +127,7 @@ final class ServiceBody {
             addresses.put(
                     tag,
                     new JsonObject().put("Address", address.text("Address")).put("Port", address.number("Port")));
+            address.refuseUnread();
         }
         return addresses;
     }

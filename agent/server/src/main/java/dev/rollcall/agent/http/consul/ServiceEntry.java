@@ -15,10 +15,16 @@ record ServiceEntry(Instance instance, Attributes attributes, Node node, long in
     static final int WEIGHT_UNIT = 100;
 
     static ServiceEntry of(Instance instance, String datacenter, long index) {
+        // Agents of earlier releases do not write their address.
+        String agentAddress = instance.details().agentAddress();
         return new ServiceEntry(
                 instance,
                 Attributes.parse(instance.details().consul()),
-                new Node(instance.agent().id(), instance.address(), datacenter, index),
+                new Node(
+                        instance.agent().id(),
+                        agentAddress.isEmpty() ? instance.address() : agentAddress,
+                        datacenter,
+                        index),
                 index);
     }
 

@@ -2,6 +2,7 @@ package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.agent.http.consul.TableQueries.Elements;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
+import dev.rollcall.registry.dns.DerivedLabel;
 import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.local.LocalServices;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -110,7 +111,7 @@ final class ServiceRoutes {
 
     /** The worst status of all instances of a service on this agent. */
     void healthByName(RoutingContext context) {
-        String name = Labels.of(context.pathParam("name"));
+        String name = DerivedLabel.of(context.pathParam("name"));
         local(context, all -> {
             JsonArray found = new JsonArray();
             String worst = Check.PASSING;

@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
  * list for each of a thousand would occupy the event loops for seconds. Thread-safe.
  */
 final class SharedLists {
-    /** Longer lists are encoded for each client. */
-    static final int MAX_LIST_BYTES = 1 << 20;
     /** Maximum size of all lists; the least recently used ones are dropped. */
-    static final int MAX_BYTES = 4 << 20;
+    static final int MAX_BYTES = (int) Math.min(4 << 20, Runtime.getRuntime().maxMemory() / 32);
+    /** Longer lists are encoded for each client. */
+    static final int MAX_LIST_BYTES = MAX_BYTES / 4;
 
     private static final int ENTRY_BYTES = 1 << 10;
 
@@ -44,14 +44,15 @@ final class SharedLists {
         }
         Iterator<Buffer> rest = encode.get();
         List<Buffer> parts = new ArrayList<>();
-        long size = ENTRY_BYTES;
+        long entryBytes = ENTRY_BYTES + 2L * query.length();
+        long size = entryBytes;
         while (rest.hasNext() && size < MAX_LIST_BYTES) {
             Buffer part = rest.next();
             parts.add(part);
             size += part.length();
         }
         boolean complete = !rest.hasNext() && size < MAX_LIST_BYTES;
-        put(query, new Encoded(new WeakReference<>(state), complete ? parts : null, complete ? size : ENTRY_BYTES));
+        put(query, new Encoded(new WeakReference<>(state), complete ? parts : null, complete ? size : entryBytes));
         return complete ? parts.iterator() : joined(parts.iterator(), rest);
     }
 

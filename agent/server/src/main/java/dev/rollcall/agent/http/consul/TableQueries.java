@@ -6,6 +6,7 @@ import dev.rollcall.agent.catalog.filter.Filter;
 import dev.rollcall.agent.catalog.filter.FilterException;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.consul.common.BlockingParameters;
+import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.consul.common.WaitingRequests;
 import dev.rollcall.registry.table.EndpointTable;
@@ -33,7 +34,7 @@ final class TableQueries {
     private static final long UNKNOWN_INDEX_WAIT_MS = 1_000;
 
     /** Parameters that change the content of an unfiltered response. */
-    private static final List<String> CONTENT_PARAMETERS = List.of("passing", "tag", "node-meta", "pretty");
+    private static final List<String> CONTENT_PARAMETERS = List.of("passing", "tag", "node-meta", "near", "pretty");
 
     private final EndpointTable table;
     private final Catalog catalog;
@@ -41,8 +42,7 @@ final class TableQueries {
     private final ListResponses lists;
     private final WaitingRequests waiting;
     private final SharedLists shared = new SharedLists();
-    /** Minimum of all indexes; see {@link #index}. */
-    private long minIndex;
+    private final TableIndexes indexes = new TableIndexes();
 
     /**
      * Elements of a response.
@@ -190,22 +190,26 @@ final class TableQueries {
         long known = parameters.index();
         Runnable send = () -> {
             TableSnapshot snapshot = table.snapshot();
-            long index = index(topic, snapshot);
-            // A client that has seen a later index of another agent keeps it, unless the store was restored.
-            setHeaders(context, known <= snapshot.revision() ? Math.max(known, index) : index);
+            if (!CommonParameters.accepts(context, table.isOutdated() ? Math.max(1, table.ageMs()) : 0)) {
+                ConsulResponse.error(context, 500, "No cluster leader");
+                return;
+            }
+            setHeaders(context, indexes.after(known, topic, snapshot));
             respond.accept(snapshot);
         };
-        if (!parameters.isBlocking() || index(topic, first) > known) {
+        if (!parameters.isBlocking() || indexes.of(topic, first) > known) {
             send.run();
             return;
         }
         waiting.await(
                 context,
-                known > first.revision() ? UNKNOWN_INDEX_WAIT_MS : parameters.timeoutMs(),
+                indexes.isUnknown(known, topic, first)
+                        ? Math.min(UNKNOWN_INDEX_WAIT_MS, parameters.waitMs())
+                        : parameters.timeoutMs(),
                 listener -> topic.subscribe().apply(listener)::close,
                 () -> {
                     TableSnapshot snapshot = table.snapshot();
-                    return index(topic, snapshot) > known || snapshot.revision() < first.revision();
+                    return indexes.of(topic, snapshot) > known || snapshot.generation() != first.generation();
                 },
                 send);
     }
@@ -228,16 +232,5 @@ final class TableQueries {
         new ConsulResponse.Meta(index, outdated ? table.ageMs() : 0, !outdated).set(context);
         boolean stale = outdated || context.request().params().contains("stale");
         context.response().putHeader("X-Consul-Effective-Consistency", stale ? "stale" : "leader");
-    }
-
-    /**
-     * Returns the index of a topic. The table does not know the revisions of deletions before the start of this agent, so
-     * the index of each topic is at least the first known revision. It therefore never decreases when an agent restarts.
-     */
-    private synchronized long index(Topic topic, TableSnapshot snapshot) {
-        if (minIndex == 0 || snapshot.revision() < minIndex) {
-            minIndex = snapshot.revision();
-        }
-        return Math.max(topic.index().applyAsLong(snapshot), minIndex);
     }
 }

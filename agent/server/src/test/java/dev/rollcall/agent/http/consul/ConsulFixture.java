@@ -9,15 +9,19 @@ import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.local.LocalServicesOptions;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.port.HostLookup;
+import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Delete;
 import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Put;
+import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Promise;
@@ -43,12 +47,13 @@ final class ConsulFixture implements AutoCloseable {
 
     final Vertx vertx = ServerTransport.vertx(new VertxOptions());
     final MemoryBackend backend = new MemoryBackend();
+    final InMemoryKeyValue faulty = new InMemoryKeyValue(vertx);
     final Registry registry;
     final ConsulRoutes routes;
     final HttpServer server;
     final BlockingQueryLimit blockingQueries = new BlockingQueryLimit(MAX_WAITING);
     private final Catalog catalog;
-    private final EtcdKeyValue store = new EtcdKeyValue(new EtcdClient(vertx, backend));
+    private final KeyValue store;
     private final HttpClient client = vertx.createHttpClient();
 
     record Response(int status, MultiMap headers, Buffer body) {
@@ -70,12 +75,21 @@ final class ConsulFixture implements AutoCloseable {
     }
 
     ConsulFixture(List<ServiceDefinition> configured) {
+        this(configured, false);
+    }
+
+    /** @param withFaults whether the store is {@link #faulty} instead of {@link #backend}, and the table keeps suspects */
+    ConsulFixture(List<ServiceDefinition> configured, boolean withFaults) {
+        store = withFaults ? faulty : new EtcdKeyValue(new EtcdClient(vertx, backend));
         registry = Registry.create(
                 vertx,
                 store,
                 HostResolver.ofChecks(vertx, 8)::resolve,
                 new AgentIdentity("n1", 7),
-                LocalServicesOptions.of(configured, Duration.ofMillis(100)));
+                LocalServicesOptions.of(configured, Duration.ofMillis(100)),
+                withFaults
+                        ? EndpointTable.withProtection(vertx, store, HostLookup.system(vertx))
+                        : new EndpointTable(vertx, store));
         catalog = new Catalog(vertx, registry.table(), true, 10_000);
         JsonArray members = new JsonArray()
                 .add(new JsonObject()
@@ -83,7 +97,8 @@ final class ConsulFixture implements AutoCloseable {
                         .put("role", "voter")
                         .put("leader", true)
                         .put("peerUrls", JsonArray.of("http://10.0.0.1:2380")));
-        AgentInfo agent = new AgentInfo("n1", "dc1", false, () -> "10.0.0.9", () -> Future.succeededFuture(members));
+        AgentInfo agent =
+                new AgentInfo("n1", "dc1", () -> false, () -> "10.0.0.9", () -> Future.succeededFuture(members));
         server = vertx.createHttpServer();
         Router router = Router.router(vertx);
         routes = new ConsulRoutes(registry, catalog, agent, blockingQueries);

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.http.consul.ConsulFixture.Response;
+import dev.rollcall.registry.dns.DerivedLabel;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.InstanceDetails;
@@ -55,7 +56,7 @@ class ConsulRoutesTest {
                 "",
                 List.of(),
                 "{\"name\":\"My_App\",\"id\":\"My_App:8080\",\"weights\":{\"Passing\":5,\"Warning\":2}}");
-        agent.put(ConsulFixture.instance(Labels.of("My_App"), "x", Status.PASSING, List.of(), Map.of())
+        agent.put(ConsulFixture.instance(DerivedLabel.of("My_App"), "x", Status.PASSING, List.of(), Map.of())
                 .withDetails(details));
         JsonObject service = agent.get("/v1/catalog/service/my_app").array().getJsonObject(0);
         assertEquals("My_App", service.getString("ServiceName"));
@@ -66,7 +67,7 @@ class ConsulRoutesTest {
 
     @Test
     void toleratesUnexpectedAttributes() {
-        for (String consul : List.of("{\"name\":7,\"weights\":\"x\",\"taggedAddresses\":[]}", "{}")) {
+        for (String consul : List.of("{\"name\":7,\"region\":[]}", "{}")) {
             agent.put(ConsulFixture.instance("orders", "o1", Status.PASSING, List.of(), Map.of())
                     .withDetails(new InstanceDetails("", List.of(), consul)));
             assertEquals(List.of("o1"), agent.filtered("/v1/health/service/orders", "", ""));

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.http.consul.ConsulFixture.Response;
+import dev.rollcall.registry.dns.DerivedLabel;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.model.ServiceDefinition;
 import java.util.List;
@@ -52,7 +53,7 @@ class LocalModesTest {
     @Test
     void deregistersServiceThatHasIdOfConfiguredOne() {
         ServiceDefinition saved = ServiceDefinition.named("db")
-                .id(Labels.ofInstance("db-1", "n1"))
+                .id(DerivedLabel.ofInstance("db-1", "n1"))
                 .port(1)
                 .withoutPortCheck()
                 .consul("{\"id\":\"db-1\"}")

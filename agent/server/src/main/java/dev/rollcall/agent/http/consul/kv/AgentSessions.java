@@ -1,106 +1,254 @@
 package dev.rollcall.agent.http.consul.kv;
 
+import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.http.body.RejectedException;
-import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.agent.http.consul.kv.query.RangePages;
+import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.registry.table.Subscription;
 import dev.rollcall.storage.api.KeyValue;
+import dev.rollcall.storage.api.LeaseTimeToLiveRequest;
+import dev.rollcall.storage.api.LeaseTimeToLiveResponse;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.vertx.core.json.Json;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Renews the sessions that live as long as this agent, including those that it created before a restart. Thread-safe.
+ * The sessions that depend on this agent, including those that it created before a restart. It renews those without a TTL, and
+ * ends those whose health check fails. Thread-safe.
  */
 final class AgentSessions {
-    /** Limit of the sessions that one agent renews. */
+    /** Limit of the sessions. Each counts once for every {@link #UNIT_BYTES} of its record. */
     static final int MAX_SESSIONS = 10_000;
 
+    private static final int UNIT_BYTES = 512;
     private static final Logger LOG = LoggerFactory.getLogger(AgentSessions.class);
     private static final long RENEWAL_MS = Sessions.AGENT_TTL_SECONDS * 1_000 / 4;
+    /** Renewals in which a restarted agent can register the checks of its sessions again. */
+    private static final int GRACE_RENEWALS = 2;
 
     private final Vertx vertx;
     private final EtcdClient client;
+    private final EndpointTable table;
     private final String node;
-    private final Map<String, Session> sessions = new ConcurrentHashMap<>();
+    private final Map<String, Tracked> sessions = new ConcurrentHashMap<>();
+    private final AtomicInteger units = new AtomicInteger();
     private final long timer;
     /** Whether the sessions of the time before the restart are known. */
     private volatile boolean loaded;
 
     /** @param node name of this agent */
-    AgentSessions(Vertx vertx, EtcdClient client, String node) {
+    AgentSessions(Vertx vertx, EtcdClient client, EndpointTable table, String node) {
         this.vertx = vertx;
         this.client = client;
+        this.table = table;
         this.node = node;
         this.timer = vertx.setPeriodic(1, RENEWAL_MS, tick -> renewAll());
     }
 
-    /** @throws RejectedException if this agent cannot renew more sessions */
-    void checkLimit() {
-        if (sessions.size() >= MAX_SESSIONS) {
+    /** Whether this agent has to renew a session or to observe its checks. */
+    boolean isNeededBy(Session session) {
+        return isRenewed(session) || !session.serviceChecks().isEmpty();
+    }
+
+    private boolean isRenewed(Session session) {
+        return session.isBoundToAgent() && session.isOf(node);
+    }
+
+    private static int units(Session session) {
+        return 1 + session.encode().size() / UNIT_BYTES;
+    }
+
+    /** @throws RejectedException if a check of a new session is missing or critical, or if there are too many sessions */
+    void admit(Session session) {
+        if (isNeededBy(session) && units.get() + units(session) > MAX_SESSIONS) {
             throw new RejectedException(
                     503,
-                    "too many sessions without a TTL (limit " + MAX_SESSIONS + "): add a TTL, or destroy sessions");
+                    "too many sessions without a TTL or with checks of services (limit " + MAX_SESSIONS
+                            + "): add a TTL, or destroy sessions");
+        }
+        if (session.serviceChecks().isEmpty()) {
+            return;
+        }
+        if (table.isStale()) {
+            throw new RejectedException(503, "this agent has not loaded the health checks yet: try again");
+        }
+        String failure = SessionChecks.of(session, table.snapshot().services()).failure();
+        if (failure != null) {
+            throw new RejectedException(500, failure);
         }
     }
 
-    /** Fails if the user of this agent may not renew a session that another user has created. */
+    /** Fails if the user of this agent may not renew or end a session that another user has created. */
     Future<Void> requireRenewable(Session session) {
         return Sessions.renew(client, session)
                 .<Void>mapEmpty()
                 .recover(cause -> Future.failedFuture(
-                        cause instanceof EtcdException
+                        StoreErrors.isDenied(cause)
                                 ? new RejectedException(
                                         403,
-                                        "Permission denied: this agent cannot renew a session without a TTL ("
+                                        "Permission denied: this agent cannot renew or end the session ("
                                                 + cause.getMessage()
-                                                + "): add a TTL, or permit its --read-user to write consul/")
+                                                + "): add a TTL and leave out checks of services, or permit its --read-user to write consul/")
                                 : cause));
     }
 
+    /** Adds a new session, if it needs this agent. */
     void add(Session session) {
-        sessions.put(session.id(), session);
+        track(session, 0);
+    }
+
+    /** Adds a session that another agent or an earlier run has created, if it needs this agent and the limit allows it. */
+    void adopt(Session session) {
+        if (units.get() + units(session) <= MAX_SESSIONS) {
+            track(session, GRACE_RENEWALS);
+        }
+    }
+
+    private void track(Session session, int graceRenewals) {
+        if (!isNeededBy(session)) {
+            return;
+        }
+        Tracked tracked = new Tracked(session, graceRenewals);
+        if (sessions.putIfAbsent(session.id(), tracked) == null) {
+            units.addAndGet(units(session));
+            tracked.observe();
+        }
     }
 
     void remove(String id) {
-        sessions.remove(id);
-    }
-
-    private void renewAll() {
-        if (loaded) {
-            sessions.values().forEach(this::renew);
-            return;
+        Tracked tracked = sessions.remove(id);
+        if (tracked != null) {
+            units.addAndGet(-units(tracked.session));
+            tracked.close();
         }
-        client.list(StoreKeys.SESSIONS.toStringUtf8())
-                .onSuccess(listing -> {
-                    loaded = true;
-                    own(listing.pairs()).forEach(this::add);
-                    renewAll();
-                })
-                .onFailure(cause -> LOG.debug("Consul sessions: cannot read the sessions of this agent yet", cause));
     }
 
-    private List<Session> own(List<KeyValue> records) {
-        return records.stream()
-                .map(Session::decode)
-                .filter(Objects::nonNull)
-                .filter(session -> session.isBoundToAgent() && session.node().equals(node))
-                .toList();
+    /** Runs periodically. */
+    void renewAll() {
+        sessions.values().forEach(Tracked::renew);
+        if (!loaded) {
+            load(new RangePages(client, KeyRange.prefix(StoreKeys.SESSIONS), false, false))
+                    .onSuccess(done -> {
+                        loaded = true;
+                        renewAll();
+                    })
+                    .onFailure(
+                            cause -> LOG.debug("Consul sessions: cannot read the sessions of this agent yet", cause));
+        }
     }
 
-    private void renew(Session session) {
-        Sessions.renew(client, session).onSuccess(alive -> {
-            if (!alive) {
-                sessions.remove(session.id());
+    private Future<Void> load(RangePages records) {
+        return records.next().compose(page -> {
+            for (KeyValue record : page) {
+                Session session = Session.decode(record);
+                if (session != null && session.isOf(node)) {
+                    adopt(session);
+                }
             }
+            return records.isDone() ? Future.succeededFuture() : load(records);
         });
     }
 
     void close() {
         vertx.cancelTimer(timer);
+        sessions.values().forEach(Tracked::close);
+    }
+
+    /** A session and the subscriptions to the services that have its checks. */
+    private final class Tracked {
+        private final Session session;
+        private final List<Subscription> subscriptions = new ArrayList<>();
+        private int graceRenewals;
+        private boolean failed;
+        private boolean closed;
+
+        Tracked(Session session, int graceRenewals) {
+            this.session = session;
+            this.graceRenewals = graceRenewals;
+        }
+
+        /** Subscribes to the checks, as soon as they are registered. */
+        synchronized void observe() {
+            if (closed || !subscriptions.isEmpty() || session.serviceChecks().isEmpty() || table.isStale()) {
+                return;
+            }
+            SessionChecks.State state =
+                    SessionChecks.of(session, table.snapshot().services());
+            if (state.failure() == null) {
+                state.services()
+                        .forEach(name -> subscriptions.add(
+                                table.subscribe(name, (view, reset) -> changed(view, state.services()))));
+            } else if (graceRenewals-- <= 0) {
+                fail(state.failure());
+            }
+        }
+
+        /** @param view as delivered, because the check may pass again in the current snapshot */
+        private void changed(ServiceView view, Set<String> services) {
+            List<ServiceView> views = services.stream()
+                    .map(name ->
+                            name.equals(view.name()) ? view : table.snapshot().service(name))
+                    .toList();
+            String failure = SessionChecks.of(session, views).failure();
+            if (failure != null) {
+                fail(failure);
+            }
+        }
+
+        private synchronized void fail(String failure) {
+            if (failed || closed) {
+                return;
+            }
+            failed = true;
+            end().onSuccess(ended -> LOG.info(
+                            "Consul sessions: ended session {}: {}", Json.encode(session.id()), Json.encode(failure)))
+                    .onFailure(cause -> LOG.warn(
+                            "Consul sessions: cannot end session {}, whose check has failed; retrying: {}",
+                            Json.encode(session.id()),
+                            cause.getMessage()));
+        }
+
+        private Future<Void> end() {
+            return new SessionEnd(client, session).run().onSuccess(ended -> remove(session.id()));
+        }
+
+        /** Renews the session if it has no TTL, and forgets it if it has ended. */
+        synchronized void renew() {
+            if (failed) {
+                var unused = end();
+            } else {
+                observe();
+            }
+            Future<Boolean> exists = isRenewed(session) && !failed ? Sessions.renew(client, session) : exists();
+            exists.onSuccess(alive -> {
+                if (!alive) {
+                    remove(session.id());
+                }
+            });
+        }
+
+        private Future<Boolean> exists() {
+            LeaseTimeToLiveRequest request =
+                    LeaseTimeToLiveRequest.newBuilder().setID(session.lease()).build();
+            return client.call(EtcdMethod.LEASE_TIME_TO_LIVE, request, LeaseTimeToLiveResponse.parser())
+                    .map(lease -> lease.getTTL() >= 0);
+        }
+
+        synchronized void close() {
+            closed = true;
+            subscriptions.forEach(Subscription::close);
+        }
     }
 }

@@ -67,6 +67,9 @@ final class KeyHandlers {
                     mode -> memory.hold(
                             KvRoutes.MAX_VALUE_BYTES,
                             () -> keys.read(key, mode.stale()).compose(state -> {
+                                if (state.isUnchangedSince(mode.awaitedIndex())) {
+                                    return Future.failedFuture(new QueryRunner.Unchanged(state.revision()));
+                                }
                                 mode.setHeaders(context, state.revision());
                                 return entry(context, state);
                             })));

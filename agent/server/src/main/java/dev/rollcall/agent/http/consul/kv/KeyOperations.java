@@ -5,10 +5,11 @@ import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.storage.api.Compare;
 import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.EtcdError;
-import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.RangeRequest;
+import dev.rollcall.storage.api.RangeResponse;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.api.TxnResponse;
@@ -23,8 +24,11 @@ final class KeyOperations {
     /** A write starts again only if another one has changed the lock or the flags of the key, or a compared value. */
     private static final int MAX_ATTEMPTS = 50;
 
-    private static final List<ByteString> ALL =
-            List.of(StoreKeys.VALUES, StoreKeys.INFO, StoreKeys.LOCKS, StoreKeys.LOCK_DELAYS);
+    /** Locks whose markers one transaction deletes; less than the default limit of operations. */
+    private static final int MAX_DELETED_LOCKS = 100;
+
+    /** The parts of a key, without the marker of its lock-delay, which outlasts the key. */
+    private static final List<ByteString> PARTS = List.of(StoreKeys.VALUES, StoreKeys.INFO, StoreKeys.LOCKS);
 
     private final EtcdClient client;
 
@@ -56,36 +60,39 @@ final class KeyOperations {
                         if (written) {
                             return Future.succeededFuture(plan.result());
                         }
-                        return attempt < MAX_ATTEMPTS
-                                ? write(write, attempt + 1)
-                                : Future.failedFuture(new RejectedException(
-                                        503, "too many concurrent changes of this key: try again"));
+                        return attempt < MAX_ATTEMPTS ? write(write, attempt + 1) : Future.failedFuture(contended());
                     });
         });
     }
 
     /** The session ended after the state was read: its record and its locks are gone, so that the next attempt sees it. */
     private static Future<Boolean> lostLease(Throwable cause) {
-        return cause instanceof EtcdException error && error.code() == EtcdError.LEASE_NOT_FOUND.code()
-                ? Future.succeededFuture(false)
-                : Future.failedFuture(cause);
+        return EtcdError.LEASE_NOT_FOUND.matches(cause) ? Future.succeededFuture(false) : Future.failedFuture(cause);
     }
 
     /** Deletes a key together with its lock. */
     Future<Void> delete(ByteString key) {
-        TxnRequest.Builder txn = TxnRequest.newBuilder();
-        ALL.forEach(prefix -> txn.addSuccess(KeyWrite.delete(prefix.concat(key))));
-        return txn(txn.build()).mapEmpty();
+        return txn(deletion(key).build()).mapEmpty();
+    }
+
+    /** The marker is deleted only with a lock. Without one, it stands for a lock-delay that is running. */
+    private static TxnRequest.Builder deletion(ByteString key) {
+        TxnRequest.Builder txn = TxnRequest.newBuilder()
+                .addSuccess(RequestOp.newBuilder()
+                        .setRequestTxn(TxnRequest.newBuilder()
+                                .addCompare(KeyWrite.unchanged(StoreKeys.lock(key), null))
+                                .addFailure(KeyWrite.delete(StoreKeys.lockDelay(key)))));
+        PARTS.forEach(prefix -> txn.addSuccess(KeyWrite.delete(prefix.concat(key))));
+        return txn;
     }
 
     /** Deletes a key if it was last written at this index. Returns whether it is absent now. */
     Future<Boolean> deleteIfUnchanged(ByteString key, long modifyIndex) {
         ByteString value = StoreKeys.value(key);
-        TxnRequest.Builder txn = TxnRequest.newBuilder()
+        TxnRequest.Builder txn = deletion(key)
                 .addCompare(KeyWrite.unchanged(value, null).toBuilder().setModRevision(modifyIndex))
                 .addFailure(RequestOp.newBuilder()
                         .setRequestRange(RangeRequest.newBuilder().setKey(value).setCountOnly(true)));
-        ALL.forEach(prefix -> txn.addSuccess(KeyWrite.delete(prefix.concat(key))));
         return txn(txn.build())
                 .map(response -> response.getSucceeded()
                         || response.getResponses(0).getResponseRange().getCount() == 0);
@@ -93,15 +100,57 @@ final class KeyOperations {
 
     /** Deletes all keys with a prefix together with their locks. */
     Future<Void> deleteAll(ByteString prefix) {
+        return deleteAll(prefix, 1);
+    }
+
+    private Future<Void> deleteAll(ByteString prefix, int attempt) {
+        KeyRange range = KeyRange.prefix(StoreKeys.lock(prefix));
+        RangeRequest request = RangeRequest.newBuilder()
+                .setKey(range.start())
+                .setRangeEnd(range.end())
+                .setKeysOnly(true)
+                .setLimit(MAX_DELETED_LOCKS)
+                .build();
+        return client.call(EtcdMethod.RANGE, request, RangeResponse.parser())
+                .compose(locks -> txn(deletionOfAll(prefix, locks)))
+                .compose(deleted -> {
+                    if (deleted.getSucceeded()) {
+                        return Future.succeededFuture();
+                    }
+                    return attempt < MAX_ATTEMPTS ? deleteAll(prefix, attempt + 1) : Future.failedFuture(contended());
+                });
+    }
+
+    /** Deletes the markers of these locks, unless there is a newer lock. With too many locks, deletes all markers. */
+    private static TxnRequest deletionOfAll(ByteString prefix, RangeResponse locks) {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
-        for (ByteString part : ALL) {
-            KeyRange range = KeyRange.prefix(part.concat(prefix));
-            txn.addSuccess(RequestOp.newBuilder()
-                    .setRequestDeleteRange(DeleteRangeRequest.newBuilder()
-                            .setKey(range.start())
-                            .setRangeEnd(range.end())));
+        PARTS.forEach(part -> txn.addSuccess(deleteRange(part.concat(prefix))));
+        if (locks.getMore()) {
+            return txn.addSuccess(deleteRange(StoreKeys.lockDelay(prefix))).build();
         }
-        return txn(txn.build()).mapEmpty();
+        locks.getKvsList()
+                .forEach(lock -> txn.addSuccess(
+                        KeyWrite.delete(StoreKeys.lockDelay(StoreKeys.strip(StoreKeys.LOCKS, lock.getKey())))));
+        KeyRange range = KeyRange.prefix(StoreKeys.lock(prefix));
+        return txn.addCompare(Compare.newBuilder()
+                        .setKey(range.start())
+                        .setRangeEnd(range.end())
+                        .setTarget(Compare.CompareTarget.MOD)
+                        .setResult(Compare.CompareResult.LESS)
+                        .setModRevision(locks.getHeader().getRevision() + 1))
+                .build();
+    }
+
+    private static RequestOp deleteRange(ByteString prefix) {
+        KeyRange range = KeyRange.prefix(prefix);
+        return RequestOp.newBuilder()
+                .setRequestDeleteRange(
+                        DeleteRangeRequest.newBuilder().setKey(range.start()).setRangeEnd(range.end()))
+                .build();
+    }
+
+    private static RejectedException contended() {
+        return new RejectedException(503, "too many concurrent changes of this key: try again");
     }
 
     private Future<TxnResponse> txn(TxnRequest txn) {

@@ -96,6 +96,13 @@ record KeyState(
         return revisionOf(value);
     }
 
+    /** Whether this is the ModifyIndex, and no session can have ended since, which would not have changed it. */
+    boolean isUnchangedSince(long index) {
+        return value != null
+                && modifyIndex() == index
+                && (lock != null || keyInfo().lockIndex() == 0);
+    }
+
     /** The revision of the last write of a part; 0, as in etcd's comparisons, if it is absent. */
     static long revisionOf(@Nullable KeyValue part) {
         return part == null ? 0 : part.getModRevision();

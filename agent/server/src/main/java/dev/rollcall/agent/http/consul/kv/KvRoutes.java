@@ -6,9 +6,12 @@ import dev.rollcall.agent.config.HeapShares;
 import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.consul.common.BlockingQueryLimit;
+import dev.rollcall.agent.http.consul.common.CommonParameters;
+import dev.rollcall.agent.http.consul.common.ConsulErrors;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.consul.kv.query.BlockingQueries;
 import dev.rollcall.agent.http.consul.kv.query.QueryRunner;
+import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
@@ -34,6 +37,7 @@ public final class KvRoutes {
     private final BodyMemory memory;
     private final Vertx vertx;
     private final Backend clients;
+    private final EndpointTable table;
     private final String node;
     private final AgentSessions agentSessions;
     private final BlockingQueries blockingQueries;
@@ -48,6 +52,7 @@ public final class KvRoutes {
      * @param clients the store, for requests with a token
      * @param anonymous the store, for requests without a token
      * @param agent the store, to renew the sessions of this agent
+     * @param table has the health checks of sessions
      * @param node name of this agent
      * @param datacenter the only datacenter whose data can be requested
      */
@@ -56,6 +61,7 @@ public final class KvRoutes {
             Backend clients,
             Backend anonymous,
             Backend agent,
+            EndpointTable table,
             String node,
             String datacenter,
             BlockingQueryLimit blockingQueries) {
@@ -64,6 +70,7 @@ public final class KvRoutes {
                 clients,
                 anonymous,
                 agent,
+                table,
                 node,
                 datacenter,
                 blockingQueries,
@@ -76,23 +83,26 @@ public final class KvRoutes {
             Backend clients,
             Backend anonymous,
             Backend agent,
+            EndpointTable table,
             String node,
             String datacenter,
             BlockingQueryLimit blockingQueries,
             long valueBytes) {
         this.vertx = vertx;
         this.clients = clients;
+        this.table = table;
         this.node = node;
         this.datacenter = datacenter;
         this.memory = new BodyMemory(valueBytes);
         EtcdClient client = new EtcdClient(vertx, anonymous);
-        this.agentSessions = new AgentSessions(vertx, new EtcdClient(vertx, agent), node);
+        this.agentSessions = new AgentSessions(vertx, new EtcdClient(vertx, agent), table, node);
         this.blockingQueries = new BlockingQueries(vertx, blockingQueries);
         this.withoutToken = handlers(anonymous, client, new Sessions(client, node, agentSessions, false));
     }
 
     private Handlers handlers(Backend backend, EtcdClient client, Sessions sessions) {
-        QueryRunner queries = new QueryRunner(blockingQueries, backend);
+        QueryRunner queries =
+                new QueryRunner(blockingQueries, backend, () -> table.isOutdated() ? Math.max(1, table.ageMs()) : 0);
         return new Handlers(
                 new KeyHandlers(client, sessions, queries, memory),
                 new SessionHandlers(client, sessions, queries, memory));
@@ -152,11 +162,13 @@ public final class KvRoutes {
     }
 
     private void mount(Router router, String path, HttpMethod method, BiConsumer<Handlers, RoutingContext> handler) {
-        Route route = router.route(method, path).failureHandler(KvErrors::send);
+        Route route = router.route(method, path).failureHandler(context -> ConsulErrors.send(context, MAX_VALUE_BYTES));
         if (!method.equals(HttpMethod.GET)) {
             route.handler(ORIGINS);
         }
-        route.handler(this::refuseOtherDatacenters).handler(context -> handler.accept(handlers(context), context));
+        route.handler(CommonParameters::check)
+                .handler(this::refuseOtherDatacenters)
+                .handler(context -> handler.accept(handlers(context), context));
     }
 
     private static void refuseOtherMethods(Router router, String path, HttpMethod... allowed) {

@@ -4,8 +4,12 @@ import com.google.protobuf.ByteString;
 import dev.rollcall.storage.api.KeyValue;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,12 +23,17 @@ import org.jspecify.annotations.Nullable;
  * @param lockDelayLease id of the lease that ends a lock-delay later; 0 if the session has none
  */
 record Session(String id, long lease, long createIndex, JsonObject definition, long lockDelayLease) {
+    /** The check that passes while the agent of a node runs. */
+    static final String AGENT_CHECK = "serfHealth";
+
     private static final String LOCK_DELAY_LEASE = "LockDelayLease";
 
     /** Decodes a record; returns null for a record that no agent has written. */
     static @Nullable Session decode(KeyValue record) {
         try {
-            JsonObject json = new JsonObject(Buffer.buffer(record.getValue().toByteArray()));
+            if (!(Json.decodeValue(Buffer.buffer(record.getValue().toByteArray())) instanceof JsonObject json)) {
+                return null;
+            }
             Object delayLease = json.remove(LOCK_DELAY_LEASE);
             return new Session(
                     StoreKeys.strip(StoreKeys.SESSIONS, record.getKey()).toStringUtf8(),
@@ -52,7 +61,11 @@ record Session(String id, long lease, long createIndex, JsonObject definition, l
     }
 
     String node() {
-        return definition.getString("Node", "");
+        return definition.getValue("Node") instanceof String name ? name : "";
+    }
+
+    boolean isOf(String nodeName) {
+        return node().equalsIgnoreCase(nodeName);
     }
 
     /** Whether the end of the session deletes the keys that it has locked, instead of unlocking them. */
@@ -60,14 +73,39 @@ record Session(String id, long lease, long createIndex, JsonObject definition, l
         return "delete".equals(definition.getValue("Behavior"));
     }
 
-    /** Whether the session lives as long as the agent that created it: it has a health check of its node and no TTL. */
+    /** Whether the session lives as long as the agent that created it: it has a health check and no TTL. */
     boolean isBoundToAgent() {
-        return definition.getString("TTL", "").isEmpty()
-                && definition.getValue("NodeChecks") instanceof JsonArray checks
-                && !checks.isEmpty();
+        return "".equals(definition.getValue("TTL", "")) && checks().findAny().isPresent();
     }
 
+    /** Returns the ids of the checks of services whose failure ends the session. */
+    List<String> serviceChecks() {
+        return checks().filter(id -> !id.equalsIgnoreCase(AGENT_CHECK)).toList();
+    }
+
+    /** As in Consul, it does not matter which of the three lists has a check. */
+    private Stream<String> checks() {
+        return Stream.of("NodeChecks", "Checks", "ServiceChecks")
+                .flatMap(field -> definition.getValue(field) instanceof JsonArray list ? list.stream() : Stream.empty())
+                .map(Session::checkId)
+                .filter(id -> !id.isEmpty());
+    }
+
+    /** Returns the id of an element of a list of checks, which is a text or an object; empty if it has none. */
+    static String checkId(@Nullable Object check) {
+        if (check instanceof JsonObject object) {
+            for (String field : object.fieldNames()) {
+                if (field.equalsIgnoreCase("ID") && object.getValue(field) instanceof String id) {
+                    return id;
+                }
+            }
+        }
+        return check instanceof String id ? id : "";
+    }
+
+    /** Clients that cannot send 0 send 1 ms, which a request takes anyway. A lease would extend it to a second. */
     long lockDelayNanos() {
-        return definition.getValue("LockDelay") instanceof Number delay ? delay.longValue() : 0;
+        long nanos = definition.getValue("LockDelay") instanceof Number delay ? delay.longValue() : 0;
+        return nanos > TimeUnit.MILLISECONDS.toNanos(1) ? nanos : 0;
     }
 }

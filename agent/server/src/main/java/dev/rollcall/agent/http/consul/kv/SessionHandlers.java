@@ -8,10 +8,13 @@ import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.consul.kv.query.ListResponse;
 import dev.rollcall.agent.http.consul.kv.query.QueryRunner;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.JsonSize;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -41,8 +44,9 @@ final class SessionHandlers {
 
     private static JsonObject parse(byte[] body) {
         try {
+            JsonSize.require("the body", new String(body, StandardCharsets.UTF_8));
             return body.length == 0 ? new JsonObject() : new JsonObject(Buffer.buffer(body));
-        } catch (DecodeException malformed) {
+        } catch (DecodeException | InvalidServiceException malformed) {
             throw new RejectedException(400, "Request decode failed: " + malformed.getMessage());
         }
     }

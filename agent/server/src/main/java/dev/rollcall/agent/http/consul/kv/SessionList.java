@@ -26,7 +26,7 @@ final class SessionList implements ListSource {
                 .map(page -> page.stream()
                         .map(Session::decode)
                         .filter(Objects::nonNull)
-                        .filter(session -> node == null || node.equals(session.node()))
+                        .filter(session -> node == null || session.isOf(node))
                         .map(Session::toJson)
                         .toList());
     }

@@ -5,24 +5,48 @@ import dev.rollcall.agent.http.body.RejectedException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The parameters of a session to create, with Consul's defaults. Unlike Consul, it rejects invalid ones with status 400.
  *
- * @param ttl time without a renewal after which the session ends; null if it has no TTL
+ * @param ttl the TTL as requested; null if it has no TTL
  */
 record SessionRequest(
         JsonObject definition, Duration lockDelay, @Nullable Duration ttl) {
+    private static final Logger LOG = LoggerFactory.getLogger(SessionRequest.class);
+    private static final AtomicBoolean UNKNOWN_FIELD_LOGGED = new AtomicBoolean();
+
     private static final Duration MIN_TTL = Duration.ofSeconds(10);
     private static final Duration MAX_TTL = Duration.ofDays(1);
     private static final Duration DEFAULT_LOCK_DELAY = Duration.ofSeconds(15);
     private static final Duration MAX_LOCK_DELAY = Duration.ofSeconds(60);
     /** Numbers below it are seconds, others nanoseconds. */
     private static final long MIN_NANOS = 1_000;
+
+    /** In lower case. The id and the indexes are those of a session that the client has read. */
+    private static final Set<String> FIELDS = Set.of(
+            "name",
+            "node",
+            "ttl",
+            "behavior",
+            "lockdelay",
+            "checks",
+            "nodechecks",
+            "servicechecks",
+            "namespace",
+            "partition",
+            "id",
+            "createindex",
+            "modifyindex");
 
     private static final int MAX_TEXT = 512;
     private static final int MAX_CHECKS = 64;
@@ -39,6 +63,7 @@ record SessionRequest(
                 fields.put(field.getKey().toLowerCase(Locale.ROOT), field.getValue());
             }
         });
+        checkOtherFields(fields);
         String behavior = text(fields, "Behavior", "release");
         if (!behavior.equals("release") && !behavior.equals("delete")) {
             throw invalid("Behavior", "release or delete");
@@ -49,8 +74,12 @@ record SessionRequest(
             throw invalid("TTL", "10s to 24h");
         }
         Duration lockDelay = lockDelay(fields.get("lockdelay"));
-        // The old name of the field, which some clients still use.
-        Object nodeChecks = fields.getOrDefault("nodechecks", fields.get("checks"));
+        // The old field adds to the default of NodeChecks. Only an empty list removes it.
+        JsonArray checks = checks(fields, "Checks");
+        JsonArray nodeChecks = checks(fields, "NodeChecks");
+        if (nodeChecks == null) {
+            nodeChecks = checks != null && checks.isEmpty() ? checks : JsonArray.of(Session.AGENT_CHECK);
+        }
         JsonObject definition = new JsonObject()
                 .put("ID", id)
                 .put("Name", text(fields, "Name", ""))
@@ -58,13 +87,28 @@ record SessionRequest(
                 .put("LockDelay", lockDelay.toNanos())
                 .put("Behavior", behavior)
                 .put("TTL", ttl.isZero() ? "" : ttlText)
-                .put("NodeChecks", nodeChecks == null ? JsonArray.of("serfHealth") : checks("NodeChecks", nodeChecks))
-                .put(
-                        "ServiceChecks",
-                        fields.containsKey("servicechecks")
-                                ? checks("ServiceChecks", fields.get("servicechecks"))
-                                : null);
+                .put("NodeChecks", nodeChecks)
+                .put("ServiceChecks", checks(fields, "ServiceChecks"));
+        if (checks != null && !checks.isEmpty()) {
+            definition.put("Checks", checks);
+        }
         return new SessionRequest(definition, lockDelay, ttl.isZero() ? null : ttl);
+    }
+
+    /** Consul accepts unknown fields in sessions, so clients that send some must keep working. */
+    private static void checkOtherFields(Map<String, Object> fields) {
+        for (String scope : List.of("Namespace", "Partition")) {
+            if (!text(fields, scope, "default").equals("default")) {
+                throw invalid(scope, "default, or leave it out");
+            }
+        }
+        for (String name : fields.keySet()) {
+            if (!FIELDS.contains(name) && name.matches("[\\w-]{1,64}") && !UNKNOWN_FIELD_LOGGED.getAndSet(true)) {
+                LOG.warn(
+                        "Consul sessions: ignoring the unknown field {} of a new session; further ones are not logged",
+                        name);
+            }
+        }
     }
 
     private static String text(Map<String, Object> fields, String name, String absent) {
@@ -100,13 +144,19 @@ record SessionRequest(
         return delay.compareTo(MAX_LOCK_DELAY) > 0 ? MAX_LOCK_DELAY : delay;
     }
 
-    private static JsonArray checks(String name, @Nullable Object value) {
+    /** Returns a list of checks; null if the field is absent. */
+    private static @Nullable JsonArray checks(Map<String, Object> fields, String name) {
+        Object value = fields.get(name.toLowerCase(Locale.ROOT));
+        if (value == null) {
+            return null;
+        }
         if (value instanceof JsonArray checks
                 && checks.size() <= MAX_CHECKS
-                && checks.encode().length() <= MAX_CHECKS * MAX_TEXT) {
+                && checks.encode().length() <= MAX_CHECKS * MAX_TEXT
+                && checks.stream().noneMatch(check -> Session.checkId(check).isEmpty())) {
             return checks;
         }
-        throw invalid(name, "a list of at most " + MAX_CHECKS + " checks");
+        throw invalid(name, "a list of at most " + MAX_CHECKS + " checks, each with its id");
     }
 
     private static RejectedException invalid(String name, String valid) {

@@ -11,7 +11,9 @@ import dev.rollcall.agent.etcd.MemberBackend;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
 import dev.rollcall.agent.grpc.ServerTransport;
 import dev.rollcall.agent.http.consul.common.BlockingQueryLimit;
+import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.storage.lease.Lessor;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
@@ -44,6 +46,7 @@ final class KvFixture implements AutoCloseable {
 
     final EtcdClient store;
     final BlockingQueryLimit blockingQueries = new BlockingQueryLimit(MAX_BLOCKING_QUERIES);
+    final EndpointTable table;
     final KvRoutes routes;
     final HttpServer server;
     private final MemberBackend memberBackend =
@@ -79,7 +82,10 @@ final class KvFixture implements AutoCloseable {
                 ? memberBackend
                 : new Upstream(vertx, Endpoint.parseList(etcd), ClientOptions.DEFAULT, new Random(1));
         store = new EtcdClient(vertx, backend);
-        routes = new KvRoutes(vertx, backend, backend, backend, NODE, "dc1", blockingQueries, MAX_VALUE_MEMORY);
+        table = new EndpointTable(vertx, new EtcdKeyValue(store));
+        table.start();
+        Await.value(table.ready());
+        routes = new KvRoutes(vertx, backend, backend, backend, table, NODE, "dc1", blockingQueries, MAX_VALUE_MEMORY);
         Router router = Router.router(vertx);
         routes.mountOn(router);
         server = vertx.createHttpServer().requestHandler(router);
@@ -138,6 +144,7 @@ final class KvFixture implements AutoCloseable {
     @Override
     public void close() {
         routes.close();
+        table.close();
         memberBackend.close();
         member.close();
         Await.value(vertx.close());

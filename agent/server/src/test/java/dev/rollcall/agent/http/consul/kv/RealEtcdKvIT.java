@@ -8,6 +8,7 @@ import dev.rollcall.agent.process.RealEtcd;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.Future;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,7 +21,7 @@ class RealEtcdKvIT {
             Await.until(
                     "etcd is ready",
                     () -> agent.put("/v1/kv/lock?flags=7", "free").status() == 200);
-            String first = agent.session("{\"TTL\":\"10s\",\"LockDelay\":\"1s\"}");
+            String first = agent.session("{\"TTL\":\"10s\",\"LockDelay\":\"0s\"}");
             String second = agent.session("{\"TTL\":\"60s\",\"Behavior\":\"delete\"}");
             assertEquals(
                     "true",
@@ -29,21 +30,33 @@ class RealEtcdKvIT {
             Response held = agent.get("/v1/kv/lock");
             assertEquals(first, held.entry().getString("Session"));
 
-            // The session is not renewed. No agent takes part in its end.
+            // No agent takes part in the end of the session.
             Future<Response> released = agent.getLater("/v1/kv/lock?wait=60s&index=" + held.index());
+            long lease = Await.value(agent.store.get("consul/sessions/" + first))
+                    .orElseThrow()
+                    .getLease();
+            Await.value(agent.store.revoke(lease));
             assertNull(Await.value(released).entry().getString("Session"));
             assertEquals("held", agent.get("/v1/kv/lock?raw").text());
-            Await.until(
-                    "the lock-delay is over",
-                    () -> agent.put("/v1/kv/lock?flags=7&acquire=" + second, "next")
-                            .text()
-                            .equals("true"));
+            assertEquals(
+                    "true",
+                    agent.put("/v1/kv/lock?flags=7&acquire=" + second, "next").text());
             assertEquals(2, agent.get("/v1/kv/lock?recurse").entry().getInteger("LockIndex"));
 
             assertEquals(
                     "true", agent.put("/v1/kv/lock?flags=7", "still locked").text());
             agent.put("/v1/session/destroy/" + second, "");
             assertEquals(404, agent.get("/v1/kv/lock").status());
+
+            // Deletions free a lock, but do not end a lock-delay.
+            String third = agent.session("{\"TTL\":\"60s\"}");
+            for (String deletion : List.of("/v1/kv/held", "/v1/kv/?recurse", "/v1/kv/lock")) {
+                assertEquals(
+                        "true", agent.put("/v1/kv/held?acquire=" + third, "").text());
+                assertEquals("true", agent.delete(deletion).text());
+                assertEquals(
+                        "false", agent.put("/v1/kv/lock?acquire=" + third, "").text());
+            }
         }
     }
 }

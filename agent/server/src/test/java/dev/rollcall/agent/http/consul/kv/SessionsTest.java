@@ -5,8 +5,17 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.http.consul.kv.KvFixture.Response;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.CheckSummary;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceDetails;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.Status;
+import dev.rollcall.storage.api.CompactionRequest;
+import dev.rollcall.storage.api.CompactionResponse;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -70,6 +79,9 @@ class SessionsTest {
                 "{\"LockDelay\":\"-1s\"}",
                 "{\"LockDelay\":-1}",
                 "{\"NodeChecks\":\"serfHealth\"}",
+                "{\"NodeChecks\":[1]}",
+                "{\"ServiceChecks\":[{}]}",
+                "{\"Namespace\":\"team\"}",
                 "{\"Node\":\"n2\"}",
                 "[]",
                 "{"
@@ -131,9 +143,9 @@ class SessionsTest {
         String first = agent.session(TTL);
         String second = agent.session("{\"TTL\":\"1h\"}");
         acquire(first, "value");
-        agent.pass(8);
+        agent.pass(18);
         assertEquals(200, agent.put("/v1/session/renew/" + first, "").status());
-        agent.pass(8);
+        agent.pass(18);
         Response held = agent.get("/v1/kv/lock");
         assertEquals(first, held.entry().getString("Session"));
         Future<Response> waiting = agent.getLater("/v1/kv/lock?wait=60s&index=" + held.index());
@@ -165,9 +177,10 @@ class SessionsTest {
         }
     }
 
-    @Test
-    void aSessionWithoutLockDelayReleasesItsLocksAtOnce() {
-        String first = agent.session("{\"TTL\":\"10s\",\"LockDelay\":\"0s\"}");
+    @ParameterizedTest
+    @ValueSource(strings = {"0s", "0.001s"})
+    void aSessionWithoutLockDelayReleasesItsLocksAtOnce(String delay) {
+        String first = agent.session("{\"TTL\":\"10s\",\"LockDelay\":\"" + delay + "\"}");
         String second = agent.session(TTL);
         acquire(first, "1");
         agent.put("/v1/session/destroy/" + first, "");
@@ -182,7 +195,7 @@ class SessionsTest {
         agent.put("/v1/kv/lock?flags=9", "2");
         agent.put("/v1/kv/released?flags=9&acquire=" + first, "3");
         agent.put("/v1/kv/released?flags=9&release=" + first, "3");
-        agent.pass(11);
+        agent.pass(21);
         assertEquals(404, agent.get("/v1/kv/lock").status());
         assertEquals(9, agent.get("/v1/kv/released").entry().getInteger("Flags"));
         assertEquals(1, agent.get("/v1/kv/released").entry().getInteger("LockIndex"));
@@ -219,7 +232,7 @@ class SessionsTest {
         String session = agent.session("");
         agent.routes.close();
         agent.pass((int) Sessions.AGENT_TTL_SECONDS - 2);
-        AgentSessions restarted = new AgentSessions(agent.vertx, agent.store, KvFixture.NODE);
+        AgentSessions restarted = new AgentSessions(agent.vertx, agent.store, agent.table, KvFixture.NODE);
         long lease = Await.value(agent.store.get("consul/sessions/" + session))
                 .orElseThrow()
                 .getLease();
@@ -237,5 +250,146 @@ class SessionsTest {
         agent.put("/v1/session/destroy/" + session, "");
         assertEquals("[]", Await.value(list).text());
         assertTrue(Await.value(list).index() > index);
+    }
+
+    @Test
+    void aSessionLastsTwiceItsTtl() {
+        String session = agent.session(TTL);
+        acquire(session, "1");
+        agent.pass(19);
+        assertEquals(session, lock().getString("Session"));
+        agent.pass(2);
+        assertNull(lock().getString("Session"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/v1/kv/lock", "/v1/kv/lock?cas=$INDEX", "/v1/kv/?recurse"})
+    void deletingAKeyDoesNotEndItsLockDelay(String deletion) {
+        String first = agent.session(TTL);
+        String second = agent.session("{\"TTL\":\"1h\"}");
+        acquire(first, "1");
+        agent.put("/v1/kv/held?acquire=" + second, "1");
+        agent.put("/v1/session/destroy/" + first, "");
+        String index = String.valueOf(lock().getLong("ModifyIndex"));
+        assertEquals("true", agent.delete(deletion.replace("$INDEX", index)).text());
+        assertEquals("false", acquire(second, "2"));
+        assertEquals("true", agent.put("/v1/kv/held?acquire=" + second, "2").text());
+        agent.pass(6);
+        assertEquals("true", acquire(second, "2"));
+    }
+
+    /** Patroni waits with the ModifyIndex of its leader key, which can be months old. */
+    @Test
+    void waitsForALockWhoseIndexIsCompacted() {
+        String session = agent.session(TTL);
+        acquire(session, "1");
+        long index = lock().getLong("ModifyIndex");
+        agent.put("/v1/kv/other", "1");
+        agent.put("/v1/kv/other", "2");
+        CompactionRequest compaction =
+                CompactionRequest.newBuilder().setRevision(index + 2).build();
+        Await.value(agent.store.call(EtcdMethod.COMPACT, compaction, CompactionResponse.parser()));
+        assertEquals(index, agent.get("/v1/kv/lock?wait=200ms&index=" + index).index());
+        Future<Response> waiting = agent.getLater("/v1/kv/lock?wait=60s&index=" + index);
+        agent.put("/v1/session/destroy/" + session, "");
+        assertNull(Await.value(waiting).entry().getString("Session"));
+    }
+
+    /** Writes the record of an instance with one check, {@code service:t}. */
+    private void check(String node, Status status) {
+        Instance instance = Instance.builder("t", node, new AgentIdentity(node, 1))
+                .address("10.0.0.1", 80)
+                .status(status)
+                .details(new InstanceDetails("", List.of(new CheckSummary("service:t", "", "ttl", status)), ""))
+                .build();
+        String record = InstanceRecord.encode(instance).encode();
+        long revision = Await.value(agent.store.put(InstanceRecord.instanceKey("t", node), record))
+                .getHeader()
+                .getRevision();
+        Await.value(agent.table.awaitRevision(revision, 60_000));
+    }
+
+    private void awaitEnd(String session) {
+        Await.until(
+                "the session ends",
+                () -> agent.get("/v1/session/info/" + session).text().equals("[]"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{\"Checks\":[\"service:t\"],\"TTL\":\"1h\"}",
+                "{\"Checks\":[\"SERVICE:T\"],\"NodeChecks\":[\"serfHealth\"]}",
+                "{\"NodeChecks\":[\"serfHealth\",\"service:t\"]}",
+                "{\"NodeChecks\":[],\"ServiceChecks\":[{\"id\":\"service:t\",\"Namespace\":\"\"}]}"
+            })
+    void aSessionEndsWhenItsCheckFails(String definition) {
+        check("n1", Status.PASSING);
+        String session = agent.session(definition);
+        check("n1", Status.WARNING);
+        check("n2", Status.CRITICAL);
+        assertEquals("true", acquire(session, "1"));
+        check("n1", Status.CRITICAL);
+        awaitEnd(session);
+        assertNull(lock().getString("Session"));
+        assertEquals("false", acquire(agent.session(TTL), "2"));
+    }
+
+    @Test
+    void aSessionEndsWhenItsCheckIsDeregistered() {
+        check("n2", Status.PASSING);
+        String session = agent.session("{\"Node\":\"n2\",\"TTL\":\"1h\",\"Checks\":[\"service:t\"]}");
+        Await.value(agent.store.put(InstanceRecord.instanceKey("t", "n2"), "no instance"));
+        awaitEnd(session);
+    }
+
+    @Test
+    void refusesUnknownAndCriticalChecks() {
+        String definition = "{\"Checks\":[\"service:t\"]}";
+        check("n2", Status.PASSING);
+        Response unknown = agent.put("/v1/session/create", definition);
+        assertEquals(500, unknown.status());
+        assertEquals("Missing check 'service:t' registration", unknown.text());
+        check("n1", Status.CRITICAL);
+        assertEquals(
+                "Check 'service:t' is in critical state",
+                agent.put("/v1/session/create", definition).text());
+        assertEquals("[]", agent.get("/v1/session/list").text());
+    }
+
+    /** The record is that of release 7571685, which stored {@code Checks} as {@code NodeChecks}. */
+    @Test
+    void observesTheChecksOfAStoredSessionThatItRenews() {
+        check("n1", Status.PASSING);
+        String record = """
+                {"ID":"s","Name":"","Node":"n1","LockDelay":0,"Behavior":"release","TTL":"1h",
+                 "NodeChecks":["service:t"],"ServiceChecks":null}""";
+        Await.value(
+                agent.store.grant(3600).compose(lease -> agent.store.put("consul/sessions/s", record, lease.getID())));
+        assertEquals("1h", agent.put("/v1/session/renew/s", "").entry().getString("TTL"));
+        check("n1", Status.CRITICAL);
+        awaitEnd("s");
+    }
+
+    @Test
+    void toleratesRecordsOfOtherPrograms() {
+        Await.value(agent.store.put("consul/sessions/a", "{\"Node\":null,\"TTL\":null,\"Checks\":[null,{}]}"));
+        Await.value(agent.store.put("consul/sessions/b", "null"));
+        assertEquals("[]", agent.get("/v1/session/node/n1").text());
+        assertEquals(200, agent.get("/v1/session/list").status());
+    }
+
+    @Test
+    void aRestartedAgentEndsSessionsWhoseChecksDoNotReturn() {
+        check("n1", Status.PASSING);
+        String session = agent.session("{\"TTL\":\"1h\",\"Checks\":[\"service:t\"]}");
+        agent.routes.close();
+        check("n1", Status.STARTING);
+        AgentSessions restarted = new AgentSessions(agent.vertx, agent.store, agent.table, KvFixture.NODE);
+        Await.until("the session ends", () -> {
+            restarted.renewAll();
+            return agent.get("/v1/session/info/" + session).text().equals("[]");
+        });
+        restarted.close();
     }
 }

@@ -4,19 +4,40 @@ import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.http.ClientDisconnect;
 import dev.rollcall.agent.http.consul.common.BlockingParameters;
+import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import io.vertx.core.Future;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 /** Executes read requests; a blocking query only after its keys have changed, or after its wait time. */
 public final class QueryRunner {
     private final BlockingQueries blockingQueries;
     private final Backend backend;
+    private final LongSupplier outdatedMs;
 
-    public QueryRunner(BlockingQueries blockingQueries, Backend backend) {
+    /** @param outdatedMs returns for how long the store has not been known to have a leader; 0 if it has one */
+    public QueryRunner(BlockingQueries blockingQueries, Backend backend, LongSupplier outdatedMs) {
         this.blockingQueries = blockingQueries;
         this.backend = backend;
+        this.outdatedMs = outdatedMs;
+    }
+
+    /**
+     * Fails a query that has found its keys unchanged since {@link Mode#awaitedIndex}, so that it waits again. A wait also
+     * ends if the store has compacted the index.
+     */
+    public static final class Unchanged extends RuntimeException {
+        private final long revision;
+
+        /** @param revision revision at which the keys were read */
+        public Unchanged(long revision) {
+            super(null, null, false, false);
+            this.revision = revision;
+        }
     }
 
     /** Reads the data and sends the response. */
@@ -29,12 +50,15 @@ public final class QueryRunner {
      *
      * @param stale whether the data of any member will do
      * @param unchangedIndex index of the client, after which the data has not changed; 0 if it may have
+     * @param awaitedIndex index of the client, if the query may fail with {@link Unchanged}; otherwise 0
+     * @param outdatedMs age of the data; 0 if it is current
      */
-    public record Mode(boolean stale, long unchangedIndex) {
+    public record Mode(boolean stale, long unchangedIndex, long awaitedIndex, long outdatedMs) {
         /** Sets the headers of a response with data of this revision. */
         public void setHeaders(RoutingContext context, long revision) {
             // Clients take a new index for a change.
-            new ConsulResponse.Meta(unchangedIndex == 0 ? revision : unchangedIndex, 0, true).set(context);
+            new ConsulResponse.Meta(unchangedIndex == 0 ? revision : unchangedIndex, outdatedMs, outdatedMs == 0)
+                    .set(context);
         }
     }
 
@@ -46,16 +70,41 @@ public final class QueryRunner {
         }
         // An index above 2^63, which is negative here, is no revision: the response has a valid one.
         if (blocking.index() <= 0) {
-            boolean stale = context.request().params().contains("stale");
-            query.respond(new Mode(stale, 0)).onFailure(context::fail);
+            long ageMs = outdatedMs.getAsLong();
+            boolean stale = context.request().params().contains("stale") && CommonParameters.accepts(context, ageMs);
+            query.respond(new Mode(stale, 0, 0, stale ? ageMs : 0)).onFailure(context::fail);
             return;
         }
-        Waiter waiter = blockingQueries.await(backend, keys, blocking.index(), blocking.timeoutMs());
-        ClientDisconnect.handle(context.response(), () -> waiter.end(false));
-        waiter.changed()
-                .compose(changed -> context.response().closed()
-                        ? Future.succeededFuture()
-                        : query.respond(new Mode(false, changed ? 0 : blocking.index())))
+        long index = blocking.index();
+        long timeoutMs = blocking.timeoutMs();
+        long startNanos = System.nanoTime();
+        await(
+                        context,
+                        keys,
+                        index,
+                        timeoutMs,
+                        changed -> query.respond(changed ? new Mode(false, 0, index, 0) : new Mode(false, index, 0, 0)))
+                .recover(cause -> cause instanceof Unchanged unchanged
+                        ? await(
+                                context,
+                                keys,
+                                unchanged.revision,
+                                Math.max(1, timeoutMs - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos)),
+                                changed -> query.respond(new Mode(false, changed ? 0 : index, 0, 0)))
+                        : Future.failedFuture(cause))
                 .onFailure(context::fail);
+    }
+
+    /** @param respond is told whether the keys may have changed after the revision */
+    private Future<Void> await(
+            RoutingContext context,
+            List<KeyRange> keys,
+            long revision,
+            long timeoutMs,
+            Function<Boolean, Future<Void>> respond) {
+        Waiter waiter = blockingQueries.await(backend, keys, revision, timeoutMs);
+        ClientDisconnect.handle(context.response(), () -> waiter.end(false));
+        return waiter.changed()
+                .compose(changed -> context.response().closed() ? Future.succeededFuture() : respond.apply(changed));
     }
 }

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.consul;
+package dev.rollcall.registry.dns;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,11 +9,11 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-class LabelsTest {
+class DerivedLabelTest {
     @Test
     void keepsLegalNames() {
-        assertEquals("orders-1", Labels.of("orders-1"));
-        assertEquals("orders", Labels.of("Orders"));
+        assertEquals("orders-1", DerivedLabel.of("orders-1"));
+        assertEquals("orders", DerivedLabel.of("Orders"));
     }
 
     @Test
@@ -31,11 +31,11 @@ class LabelsTest {
                 "");
         Set<String> labels = new HashSet<>();
         for (String name : names) {
-            String label = Labels.of(name);
+            String label = DerivedLabel.of(name);
             assertTrue(DnsLabel.isLegal(label), label);
             assertTrue(labels.add(label), label);
         }
-        assertTrue(Labels.of("my_app:8080").startsWith("my-app-8080-"));
-        assertEquals(Labels.of("my_app"), Labels.of("My_App"));
+        assertTrue(DerivedLabel.of("my_app:8080").startsWith("my-app-8080-"));
+        assertEquals(DerivedLabel.of("my_app"), DerivedLabel.of("My_App"));
     }
 }

@@ -1,0 +1,93 @@
+package dev.rollcall.agent.http.consul.kv;
+
+import com.google.protobuf.ByteString;
+import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.storage.api.Compare;
+import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.LeaseTimeToLiveRequest;
+import dev.rollcall.storage.api.LeaseTimeToLiveResponse;
+import dev.rollcall.storage.api.RequestOp;
+import dev.rollcall.storage.api.TxnRequest;
+import dev.rollcall.storage.api.TxnResponse;
+import io.vertx.core.Future;
+import java.time.Duration;
+import java.util.List;
+
+/** Ends a session before its lease expires, and begins the lock-delay of its locks. */
+record SessionEnd(EtcdClient client, Session session) {
+    /** Markers in one transaction; less than the default limit of operations. */
+    private static final int MARKERS_PER_TXN = 100;
+
+    /** Releases the locks of the session or deletes their keys. Succeeds if the session has ended already. */
+    Future<Void> run() {
+        long delayLease = session.lockDelayLease();
+        Future<Void> marked = delayLocks(session.lease(), StoreKeys.LOCKS);
+        if (delayLease == 0) {
+            return marked.compose(done -> revoke(session.lease()));
+        }
+        // Markers that cannot be moved prevent new locks until their lease expires. The second pass moves those of
+        // locks
+        // that the session has acquired during the first.
+        return marked.otherwiseEmpty()
+                .compose(done -> revoke(session.lease()))
+                .compose(revoked -> delayLocks(delayLease, StoreKeys.LOCK_DELAYS)
+                        .compose(done -> revoke(delayLease))
+                        .otherwiseEmpty());
+    }
+
+    private Future<Void> revoke(long lease) {
+        return client.revoke(lease)
+                .<Void>mapEmpty()
+                .recover(cause -> EtcdError.LEASE_NOT_FOUND.matches(cause)
+                        ? Future.succeededFuture()
+                        : Future.failedFuture(cause));
+    }
+
+    /**
+     * Writes markers under a lease that expires after the lock-delay.
+     *
+     * @param holder a lease of the session
+     * @param prefix selects its keys that name the locks
+     */
+    private Future<Void> delayLocks(long holder, ByteString prefix) {
+        if (session.lockDelayNanos() == 0) {
+            return Future.succeededFuture();
+        }
+        LeaseTimeToLiveRequest request =
+                LeaseTimeToLiveRequest.newBuilder().setID(holder).setKeys(true).build();
+        return client.call(EtcdMethod.LEASE_TIME_TO_LIVE, request, LeaseTimeToLiveResponse.parser())
+                .compose(lease -> {
+                    List<ByteString> locked = lease.getKeysList().stream()
+                            .filter(key -> key.startsWith(prefix))
+                            .map(key -> StoreKeys.strip(prefix, key))
+                            .toList();
+                    return locked.isEmpty()
+                            ? Future.succeededFuture()
+                            : client.grant(Sessions.seconds(Duration.ofNanos(session.lockDelayNanos())))
+                                    .compose(granted -> mark(prefix, locked, granted.getID()));
+                });
+    }
+
+    private Future<Void> mark(ByteString prefix, List<ByteString> locked, long lease) {
+        if (locked.isEmpty()) {
+            return Future.succeededFuture();
+        }
+        int count = Math.min(MARKERS_PER_TXN, locked.size());
+        ByteString id = ByteString.copyFromUtf8(session.id());
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        for (ByteString key : locked.subList(0, count)) {
+            // A transaction of its own, because the lock may have been released meanwhile.
+            txn.addSuccess(RequestOp.newBuilder()
+                    .setRequestTxn(TxnRequest.newBuilder()
+                            .addCompare(Compare.newBuilder()
+                                    .setKey(prefix.concat(key))
+                                    .setTarget(Compare.CompareTarget.VALUE)
+                                    .setResult(Compare.CompareResult.EQUAL)
+                                    .setValue(id))
+                            .addSuccess(KeyWrite.put(StoreKeys.lockDelay(key), id, lease))));
+        }
+        return client.call(EtcdMethod.TXN, txn.build(), TxnResponse.parser())
+                .compose(marked -> mark(prefix, locked.subList(count, locked.size()), lease));
+    }
+}
