@@ -14,18 +14,13 @@ public final class CaCertificates {
 
     private CaCertificates() {}
 
-    /** Returns the ASCII text of a file in UTF-8 or UTF-16, with or without a byte order mark. */
-    static String text(byte[] pem) {
-        return new String(pem, StandardCharsets.ISO_8859_1).replaceAll("[^\\x01-\\x7f]", "");
-    }
-
     /**
      * Parses all certificates of a PEM file. Text between certificates is ignored.
      *
      * @throws CertificateException if the file has no certificate or one cannot be parsed; the message says which
      */
     public static void require(byte[] pem) throws CertificateException {
-        Matcher blocks = CERTIFICATE.matcher(text(pem));
+        Matcher blocks = CERTIFICATE.matcher(new String(pem, StandardCharsets.ISO_8859_1));
         CertificateFactory factory = CertificateFactory.getInstance("X.509");
         int count = 0;
         while (blocks.find()) {

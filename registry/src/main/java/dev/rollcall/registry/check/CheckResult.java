@@ -1,5 +1,8 @@
 package dev.rollcall.registry.check;
 
+import dev.rollcall.net.text.PlainText;
+import java.util.stream.Collectors;
+
 /**
  * Result of one probe.
  *
@@ -39,7 +42,8 @@ public record CheckResult(Outcome outcome, String output) {
     }
 
     public CheckResult {
-        output = truncated(PlainText.output(output), MAX_OUTPUT);
+        output = truncated(
+                escapeLines(output.replaceAll("[\\p{Cntrl}&&[^\n]]+", " ").strip()), MAX_OUTPUT);
     }
 
     /**
@@ -60,6 +64,11 @@ public record CheckResult(Outcome outcome, String output) {
     @Deprecated(since = "0.2.0")
     public Verdict verdict() {
         return outcome == Outcome.INCONCLUSIVE ? Verdict.FAIL : Verdict.valueOf(outcome.name());
+    }
+
+    /** Applies {@link PlainText#escape} to each line. */
+    static String escapeLines(String text) {
+        return text.lines().map(PlainText::escape).collect(Collectors.joining("\n"));
     }
 
     CheckResult truncatedTo(int characters) {

@@ -1,11 +1,13 @@
 package dev.rollcall.registry.check;
 
+import dev.rollcall.net.text.TextFile;
 import dev.rollcall.registry.model.CheckTls;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.PemTrustOptions;
+import java.io.IOException;
 import java.security.cert.CertificateException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -60,15 +62,15 @@ final class CheckTlsOptions {
 
     private Future<ClientSSLOptions> parse(Buffer pem) {
         if (!pem.equals(content)) {
+            byte[] ascii;
             try {
-                CaCertificates.require(pem.getBytes());
-            } catch (CertificateException e) {
+                ascii = TextFile.pem(pem.getBytes());
+                CaCertificates.require(ascii);
+            } catch (IOException | CertificateException e) {
                 return Future.failedFuture(e);
             }
             content = pem;
-            options = options.copy()
-                    .setTrustOptions(
-                            new PemTrustOptions().addCertValue(Buffer.buffer(CaCertificates.text(pem.getBytes()))));
+            options = options.copy().setTrustOptions(new PemTrustOptions().addCertValue(Buffer.buffer(ascii)));
         }
         failureLogged = false;
         return Future.succeededFuture(options);

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.check;
 
+import dev.rollcall.net.text.PlainText;
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.CheckAction;
@@ -220,15 +221,16 @@ final class HealthCheck {
         if (reason.isEmpty() && last == null) {
             return "";
         }
-        return PlainText.line(definition.target()) + ": " + (reason.isEmpty() ? "no output" : reason);
+        return PlainText.escape(definition.target()) + ": " + (reason.isEmpty() ? "no output" : reason);
     }
 
     CheckView view() {
         return new CheckView(
                 definition.id(),
-                new CheckView.Description(PlainText.line(definition.name()), PlainText.lines(definition.notes())),
+                new CheckView.Description(
+                        PlainText.escape(definition.name()), CheckResult.escapeLines(definition.notes())),
                 definition.type(),
-                PlainText.line(definition.target()),
+                PlainText.escape(definition.target()),
                 new CheckView.Timing(definition.interval(), definition.timeout()),
                 status(),
                 since,
@@ -239,7 +241,7 @@ final class HealthCheck {
     CheckSummary summary() {
         String name = definition.name().isEmpty() ? definition.target() : definition.name();
         return new CheckSummary(
-                definition.id(), PlainText.line(name), definition.type().text(), status());
+                definition.id(), PlainText.escape(name), definition.type().text(), status());
     }
 
     private void handleResult(CheckResult result) {

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.net.text.PlainText;
 import dev.rollcall.registry.check.CheckResult;
-import dev.rollcall.registry.check.PlainText;
 import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.loop.EventLoopExecutor;
@@ -239,7 +239,7 @@ public final class LocalServices {
     /** Returns the reason of the maintenance mode of the agent; empty if it is off. */
     public Future<Optional<String>> agentMaintenance() {
         return loop.call(() -> Future.succeededFuture(
-                Optional.ofNullable(registrations.agentMaintenance()).map(PlainText::line)));
+                Optional.ofNullable(registrations.agentMaintenance()).map(PlainText::escape)));
     }
 
     private static @Nullable String maintenanceReason(boolean enabled, String reason) {

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.net.text.PlainText;
 import dev.rollcall.registry.check.HealthChecks;
-import dev.rollcall.registry.check.PlainText;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.check.ReportedStatus;
 import dev.rollcall.registry.local.InstanceReconciler.Goal;
@@ -352,7 +352,7 @@ final class Registration implements InstanceReconciler.Desired {
     public Instance instance(AgentIdentity agent) {
         Status status = isDraining() ? Status.DRAINING : checks.status();
         String mode = maintenanceReason();
-        String reason = mode != null ? PlainText.line(mode) : drainReason != null ? drainReason : checks.reason();
+        String reason = mode != null ? PlainText.escape(mode) : drainReason != null ? drainReason : checks.reason();
         return Instance.of(definition, status, agent)
                 .withDetails(new InstanceDetails(reason, checks.summaries(), definition.consul())
                         .withAgentAddress(addresses.lastKnown()));

@@ -297,11 +297,11 @@ class LocalStatusTest {
         String escaped = "a\\u001b[2J\\u009b\\u202eb";
         register(ttl().name(text).notes(text + "\nmore"));
         report(Status.CRITICAL, text);
-        assertEquals("ttl 600s: a [2J b", instance().details().reason());
+        assertEquals("ttl 600s: a [2J\\u009b\\u202eb", instance().details().reason());
         assertEquals(escaped, instance().details().checks().get(0).name());
         assertEquals(escaped + "\nmore", local().checks().get(0).description().notes());
         value(services.setMaintenance("web", "web-1", true, text + "\nINFO forged"));
-        assertEquals(escaped + "\\u000aINFO forged", instance().details().reason());
+        assertEquals(escaped + "\\nINFO forged", instance().details().reason());
     }
 
     /** Half of a surrogate pair has no UTF-8 form, so the store would never have the record that the agent wants. */
