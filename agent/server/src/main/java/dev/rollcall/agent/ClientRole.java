@@ -1,12 +1,14 @@
 package dev.rollcall.agent;
 
 import dev.rollcall.agent.call.Backend;
+import dev.rollcall.agent.client.AuthenticatedBackend;
 import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.Upstream;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.etcd.concurrency.ConcurrencyBackend;
 import dev.rollcall.agent.join.MemberDiscovery;
+import dev.rollcall.agent.join.StoreGuard;
 import dev.rollcall.agent.join.UpstreamAddress;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -23,7 +25,7 @@ final class ClientRole implements AgentRole {
     private final Upstream upstream;
     private final Backend backend;
     private final Backend ownBackend;
-    private final LongPredicate isSelf;
+    private final MemberDiscovery members;
 
     ClientRole(Vertx vertx, AgentConfig config) {
         this(
@@ -38,12 +40,17 @@ final class ClientRole implements AgentRole {
      * @param isSelf whether a member id is one of this agent
      */
     ClientRole(Vertx vertx, AgentConfig config, List<Endpoint> known, LongPredicate isSelf) {
-        this.isSelf = isSelf;
         this.vertx = vertx;
         this.config = config;
         ClientOptions options =
                 ClientOptions.DEFAULT.withTls(config.tls().members()).forForwarding();
         this.upstream = new Upstream(vertx, known, options, new Random());
+        // The guard shares the token of the member list, so that a failover needs no login.
+        Backend asAgent = AgentRole.as(config.auth().agent(), upstream);
+        StoreGuard guard = new StoreGuard(
+                vertx, upstream, known, to -> asAgent instanceof AuthenticatedBackend user ? user.via(to) : to);
+        upstream.admitBy(guard);
+        this.members = new MemberDiscovery(vertx, upstream, asAgent, guard, isSelf);
         // A member closes a connection whose responses are not read in time, which clients can cause.
         this.backend = new ConcurrencyBackend(vertx, upstream.fork());
         this.ownBackend = new ConcurrencyBackend(vertx, upstream);
@@ -66,7 +73,7 @@ final class ClientRole implements AgentRole {
 
     @Override
     public Future<Void> start() {
-        new MemberDiscovery(vertx, upstream, backendAs(config.auth().agent()), isSelf).start();
+        members.start();
         return Future.succeededFuture();
     }
 

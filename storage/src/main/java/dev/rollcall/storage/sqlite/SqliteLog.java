@@ -317,6 +317,13 @@ public final class SqliteLog implements LogStore, AutoCloseable {
         });
     }
 
+    /** Like {@link #bind}, before {@link #start}. */
+    public void bindBeforeStart(long member, UUID directory) {
+        requireNotStarted();
+        file.bindPeer(member, directory);
+        peers.put(member, directory);
+    }
+
     /**
      * Records that this member was removed from its cluster and must not run again. Durable when it returns. May be
      * called like {@link #bind}.

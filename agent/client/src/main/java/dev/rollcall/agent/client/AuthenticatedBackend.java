@@ -15,6 +15,7 @@ import io.vertx.core.Future;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,7 +36,7 @@ public final class AuthenticatedBackend implements Backend {
     private final Supplier<String> password;
     private final String source;
     private final AtomicReference<@Nullable Future<String>> login = new AtomicReference<>();
-    private volatile @Nullable String token;
+    private final AtomicReference<@Nullable String> token;
     /** The password that was accepted last; at first, the initial one. */
     private volatile String acceptedPassword;
     /** The password whose refusal was logged. */
@@ -58,11 +59,28 @@ public final class AuthenticatedBackend implements Backend {
         this.password = password;
         this.source = source;
         this.acceptedPassword = password.get();
+        this.token = new AtomicReference<>();
+    }
+
+    private AuthenticatedBackend(Backend backend, AuthenticatedBackend other) {
+        this.backend = backend;
+        this.user = other.user;
+        this.password = other.password;
+        this.source = other.source;
+        this.acceptedPassword = other.acceptedPassword;
+        this.refusedPassword = other.refusedPassword;
+        this.token = other.token;
+    }
+
+    /** Returns a backend for a few calls to another endpoint, which shares the token of this one. */
+    @API(status = API.Status.INTERNAL)
+    public Backend via(Backend other) {
+        return new AuthenticatedBackend(other, this);
     }
 
     @Override
     public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
-        String used = token;
+        String used = token.get();
         return backend.unary(method, request, with(used, context))
                 .recover(failure -> failure instanceof EtcdException error && LOGIN_REQUIRED.contains(error.text())
                         ? logIn(used, context).compose(now -> backend.unary(method, request, with(now, context)))
@@ -76,7 +94,7 @@ public final class AuthenticatedBackend implements Backend {
 
     /** Gets a new token, unless another call has replaced the refused one. Concurrent calls share a login. */
     private Future<String> logIn(@Nullable String refused, CallContext context) {
-        String current = token;
+        String current = token.get();
         if (current != null && !current.equals(refused)) {
             return Future.succeededFuture(current);
         }
@@ -100,7 +118,7 @@ public final class AuthenticatedBackend implements Backend {
             return previous.equals(newest) ? Future.failedFuture(failure) : authenticate(previous, context);
         });
         login.set(started);
-        return started.onSuccess(issued -> token = issued).onComplete(done -> login.compareAndSet(started, null));
+        return started.onSuccess(token::set).onComplete(done -> login.compareAndSet(started, null));
     }
 
     private Future<String> authenticate(String tried, CallContext context) {
@@ -122,7 +140,7 @@ public final class AuthenticatedBackend implements Backend {
 
     @Override
     public StreamCall open(EtcdMethod method, CallContext context, StreamSink sink) {
-        String used = token;
+        String used = token.get();
         return backend.open(method, with(used, context), new RefusalObserver(method, used, context, sink));
     }
 

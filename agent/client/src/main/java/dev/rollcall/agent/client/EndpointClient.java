@@ -7,6 +7,7 @@ import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -47,6 +48,7 @@ public final class EndpointClient implements Backend {
     private final EndpointConnector connector;
     private final AtomicInteger pendingCalls = new AtomicInteger();
     private final AtomicInteger streams = new AtomicInteger();
+    private volatile @Nullable ConnectionGate gate;
     private volatile long lastResponseNanos = System.nanoTime();
     private volatile boolean streamResponseExpected;
     private long cancellationsSecond;
@@ -85,8 +87,12 @@ public final class EndpointClient implements Backend {
 
     @Override
     public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
+        return unary(request(method, context), request, context);
+    }
+
+    private Future<byte[]> unary(Future<GrpcCall> call, byte[] request, CallContext context) {
         long timeoutMs = context.timeoutMs() > 0 ? context.timeoutMs() : options.callTimeoutMs();
-        return attempt(method, request, context, timeoutMs)
+        return attempt(call, request, timeoutMs)
                 .outcome()
                 .recover(cause ->
                         Future.failedFuture(cause instanceof UnsentException unsent ? withEndpoint(unsent) : cause));
@@ -144,9 +150,40 @@ public final class EndpointClient implements Backend {
 
     /** One attempt of a unary call. Fails with {@link UnsentException} if the call certainly had no effect. */
     UnaryCall attempt(EtcdMethod method, byte[] message, CallContext context, long timeoutMs) {
+        return attempt(request(method, context), message, timeoutMs);
+    }
+
+    private UnaryCall attempt(Future<GrpcCall> request, byte[] message, long timeoutMs) {
         UnaryCall call = new UnaryCall(vertx, this);
-        call.begin(request(method, context), message, timeoutMs);
+        call.begin(request, message, timeoutMs);
         return call;
+    }
+
+    void admitBy(Admission admission) {
+        gate = new ConnectionGate(() -> admission.check(endpoint, unchecked()));
+    }
+
+    /** Closes the connection if it has been admitted, so that the next call needs another admission. */
+    void checkAgain() {
+        ConnectionGate current = gate;
+        if (current != null && current.isOpen(connector.current())) {
+            disconnect();
+        }
+    }
+
+    /** Returns a backend whose unary calls do not wait for an admission. */
+    Backend unchecked() {
+        return new Backend() {
+            @Override
+            public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
+                return EndpointClient.this.unary(createCall(method, context), request, context);
+            }
+
+            @Override
+            public StreamCall open(EtcdMethod method, CallContext context, StreamSink sink) {
+                return EndpointClient.this.open(method, context, sink);
+            }
+        };
     }
 
     /** Creates a call with its metadata; fails with {@link UnsentException}. */
@@ -155,6 +192,17 @@ public final class EndpointClient implements Backend {
             return Future.failedFuture(new UnsentException(
                     "more than " + options.maxCalls() + " open calls", EtcdError.TOO_MANY_REQUESTS.exception()));
         }
+        ConnectionGate current = gate;
+        if (current == null || current.isOpen(connector.current())) {
+            return createCall(method, context);
+        }
+        Context caller = vertx.getOrCreateContext();
+        return withConnectTimeout(connector.connection(), late -> {})
+                .compose(connection -> current.pass(connection, caller))
+                .compose(admitted -> createCall(method, context));
+    }
+
+    private Future<GrpcCall> createCall(EtcdMethod method, CallContext context) {
         return withConnectTimeout(connector.request(method.path()), GrpcCall::discard)
                 .map(request -> {
                     // A write has been applied when its response arrives, so it must not be reported as refused.

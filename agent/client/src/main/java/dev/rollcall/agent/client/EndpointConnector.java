@@ -70,6 +70,18 @@ final class EndpointConnector {
         return with(connection -> request(connection.client(), path));
     }
 
+    /** Returns the connection, connecting if necessary. Completes on the caller's context. */
+    Future<HttpConnection> connection() {
+        return with(connection -> Future.succeededFuture(connection.http()));
+    }
+
+    /** Returns the connection; null if there is none. */
+    @Nullable
+    HttpConnection current() {
+        Connection open = current;
+        return open == null ? null : open.http();
+    }
+
     /** Creates a health check, connecting if necessary. */
     Future<GrpcClientRequest<Buffer, Buffer>> health(ServiceMethod<Buffer, Buffer> method) {
         return with(connection -> connection.grpc().request(server, method));

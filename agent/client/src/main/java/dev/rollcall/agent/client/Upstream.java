@@ -23,6 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,6 +69,7 @@ public final class Upstream implements Backend {
     /** The client that this one was forked from; null from the first call on. */
     private volatile @Nullable Upstream origin;
 
+    private @Nullable Admission admission;
     private volatile boolean closed;
 
     /** A watch of this process. Its owner reopens it at the next revision when it ends. */
@@ -123,9 +125,44 @@ public final class Upstream implements Backend {
      */
     public synchronized Backend fork() {
         Upstream fork = new Upstream(vertx, given, options, random, heapBytes, this);
+        if (admission != null) {
+            fork.admitBy(admission);
+        }
         fork.setMembers(endpoints());
         forks.add(fork);
         return fork;
+    }
+
+    /** Makes each new connection pass a check before it is used. Call it before {@link #fork} and the first call. */
+    @API(status = API.Status.INTERNAL)
+    public synchronized void admitBy(Admission check) {
+        admission = check;
+        clients.values().forEach(client -> client.admitBy(check));
+    }
+
+    /** Closes the admitted connections to an endpoint, also those of forks. */
+    @API(status = API.Status.INTERNAL)
+    public void checkAgain(Endpoint endpoint) {
+        EndpointClient client = clients.get(endpoint);
+        if (client != null) {
+            client.checkAgain();
+        }
+        forks.forEach(fork -> fork.checkAgain(endpoint));
+    }
+
+    /** Like {@link #to}, but unary calls need no admission. */
+    @API(status = API.Status.INTERNAL)
+    public Backend unchecked(Endpoint endpoint) {
+        return client(endpoint).unchecked();
+    }
+
+    /** Closes the connection to an endpoint if it is neither preferred nor in use. */
+    @API(status = API.Status.INTERNAL)
+    public void release(Endpoint endpoint) {
+        EndpointClient client = clients.get(endpoint);
+        if (client != null && client != set.current() && !client.isBusy()) {
+            client.disconnect();
+        }
     }
 
     private void activate() {
@@ -158,6 +195,9 @@ public final class Upstream implements Backend {
         for (Endpoint member : members) {
             if (clients.size() < MAX_ENDPOINTS && clients.keySet().stream().noneMatch(member::isSameAs)) {
                 EndpointClient client = new EndpointClient(vertx, member, options, memory);
+                if (admission != null) {
+                    client.admitBy(admission);
+                }
                 clients.put(member, client);
                 set.add(client);
             }

@@ -6,9 +6,9 @@ import dev.rollcall.agent.client.Upstream;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.storage.api.Member;
 import io.vertx.core.Vertx;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongPredicate;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,13 +24,15 @@ public final class MemberDiscovery {
     private final Vertx vertx;
     private final Upstream upstream;
     private final Backend backend;
+    private final StoreGuard guard;
     private final LongPredicate isSelf;
 
     /**
      * @param backend reads the member list through {@code upstream}
      * @param isSelf whether a member id is one of this agent, which must not forward calls to itself
      */
-    public MemberDiscovery(Vertx vertx, Upstream upstream, Backend backend, LongPredicate isSelf) {
+    public MemberDiscovery(Vertx vertx, Upstream upstream, Backend backend, StoreGuard guard, LongPredicate isSelf) {
+        this.guard = guard;
         this.isSelf = isSelf;
         this.vertx = vertx;
         this.upstream = upstream;
@@ -44,6 +46,7 @@ public final class MemberDiscovery {
     private void refresh() {
         MemberQuery.send(backend)
                 .onSuccess(members -> upstream.setMembers(endpoints(members, isLocal())))
+                .onSuccess(guard::review)
                 .onComplete(done -> vertx.setTimer(done.succeeded() ? INTERVAL_MS : RETRY_MS, id -> refresh()));
     }
 
@@ -54,24 +57,22 @@ public final class MemberDiscovery {
     }
 
     private List<Endpoint> endpoints(List<Member> members, boolean local) {
-        List<Endpoint> endpoints = new ArrayList<>();
-        for (Member member : members) {
-            if (!member.getIsLearner() && !isSelf.test(member.getID())) {
-                member.getClientURLsList().forEach(url -> add(endpoints, url, local));
-            }
-        }
-        return endpoints;
+        return members.stream()
+                .filter(member -> !member.getIsLearner() && !isSelf.test(member.getID()))
+                .flatMap(MemberDiscovery::clientEndpoints)
+                .filter(endpoint -> local || !HostAddress.isLoopback(endpoint.host()))
+                .toList();
     }
 
-    private static void add(List<Endpoint> endpoints, String url, boolean local) {
-        try {
-            Endpoint endpoint = Endpoint.parse(url);
-            if (local || !HostAddress.isLoopback(endpoint.host())) {
-                endpoints.add(endpoint);
+    static Stream<Endpoint> clientEndpoints(Member member) {
+        return member.getClientURLsList().stream().flatMap(url -> {
+            try {
+                return Stream.of(Endpoint.parse(url));
+            } catch (IllegalArgumentException e) {
+                // For example, the unix socket of an etcd server.
+                log.debug("ignoring member URL {}: {}", url, e.getMessage());
+                return Stream.empty();
             }
-        } catch (IllegalArgumentException e) {
-            // For example, the unix socket of an etcd server.
-            log.debug("ignoring member URL {}: {}", url, e.getMessage());
-        }
+        });
     }
 }

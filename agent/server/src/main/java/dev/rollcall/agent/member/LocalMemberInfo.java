@@ -4,6 +4,7 @@ import dev.rollcall.agent.member.api.MemberInfo;
 import dev.rollcall.agent.member.apply.ApplyLoop;
 import dev.rollcall.agent.member.consensus.Consensus;
 import dev.rollcall.agent.member.membership.MemberFiles;
+import dev.rollcall.agent.member.membership.StoreIdentity;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.sqlite.SqliteSnapshots;
@@ -21,6 +22,7 @@ final class LocalMemberInfo implements MemberInfo {
     private static final long INDEX_QUOTA_BYTES = Runtime.getRuntime().maxMemory() / 3;
 
     private final MemberFiles files;
+    private final StoreIdentity store;
     private final Consensus consensus;
     private final ApplyLoop applyLoop;
     private final SqliteSnapshots snapshots;
@@ -39,6 +41,7 @@ final class LocalMemberInfo implements MemberInfo {
         this.unsupported = unsupported;
         this.plannedChange = plannedChange;
         this.files = files;
+        this.store = new StoreIdentity(files);
         this.consensus = consensus;
         this.applyLoop = applyLoop;
         this.snapshots = snapshots;
@@ -53,6 +56,11 @@ final class LocalMemberInfo implements MemberInfo {
     @Override
     public long clusterId() {
         return files.identity().clusterId();
+    }
+
+    @Override
+    public long storeId() {
+        return store.id();
     }
 
     @Override

@@ -4,6 +4,7 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.WireFormat;
 import dev.rollcall.agent.member.api.MemberInfo;
+import dev.rollcall.agent.store.StoreIds;
 import dev.rollcall.storage.api.ResponseHeader;
 import java.io.IOException;
 
@@ -26,6 +27,11 @@ public final class ResponseHeaders {
                 .setRevision(revision)
                 .setRaftTerm(info.soft().term())
                 .build();
+    }
+
+    /** Creates a header that also has the id of the store. */
+    public ResponseHeader identified(long revision) {
+        return StoreIds.with(at(revision), info.storeId());
     }
 
     /**

@@ -12,6 +12,7 @@ import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.StoreViews;
 import dev.rollcall.agent.etcd.common.Writes;
 import dev.rollcall.agent.member.api.ReadIndex;
+import dev.rollcall.agent.store.StoreIds;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.EtcdError;
@@ -99,8 +100,8 @@ public final class KvService {
     private Future<byte[]> read(RangeRequest request) {
         RangeResult result = readMeasured(request, null);
         return result != null
-                ? Future.succeededFuture(response(result))
-                : workers.run(growth -> response(Objects.requireNonNull(readMeasured(request, growth))));
+                ? Future.succeededFuture(response(request, result))
+                : workers.run(growth -> response(request, Objects.requireNonNull(readMeasured(request, growth))));
     }
 
     /**
@@ -125,8 +126,11 @@ public final class KvService {
         }
     }
 
-    private byte[] response(RangeResult result) {
-        return headers.response(result.revision(), result.body().build());
+    private byte[] response(RangeRequest request, RangeResult result) {
+        long revision = result.revision();
+        return ResponseHeaders.response(
+                StoreIds.isAsked(request) ? headers.identified(revision) : headers.at(revision),
+                result.body().build());
     }
 
     public Future<byte[]> put(byte[] body, CallContext context) {

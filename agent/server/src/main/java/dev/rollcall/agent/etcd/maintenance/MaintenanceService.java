@@ -129,7 +129,8 @@ public final class MaintenanceService {
         for (AlarmRow alarm : store.alarms().rows()) {
             status.addErrors(text(alarm));
         }
-        return Future.succeededFuture(headers.response(store.kv().revision(), status.build()));
+        return Future.succeededFuture(
+                ResponseHeaders.response(headers.identified(store.kv().revision()), status.build()));
     }
 
     private static String text(AlarmRow alarm) {

@@ -9,6 +9,11 @@ import org.jspecify.annotations.Nullable;
 public interface MemberInfo {
     long clusterId();
 
+    /** Id that a founding, a restore or {@code --force-new-cluster} changes; 0 while it is unknown. */
+    default long storeId() {
+        return 0;
+    }
+
     long memberId();
 
     /** Term, leader and role, read together. */

@@ -91,6 +91,7 @@ final class ForceNewCluster {
                     recovered.hardState().term() + 1,
                     EntryKind.CONFIG,
                     new ConfigEntry(alone(self), new byte[0]).encode());
+            StoreIdentity.renew(files);
             files.commitAll(last, self);
             file.start(flushed -> {}, failure::set);
             while (state.applied() < last.index()) {

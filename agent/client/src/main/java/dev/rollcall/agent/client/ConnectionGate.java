@@ -1,0 +1,37 @@
+package dev.rollcall.agent.client;
+
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.http.HttpConnection;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Holds back the calls to one endpoint until its connection has passed an {@link Admission}. Thread-safe. */
+final class ConnectionGate {
+    private final Supplier<Future<Void>> check;
+    private @Nullable HttpConnection checked;
+    private Future<Void> result = Future.succeededFuture();
+
+    ConnectionGate(Supplier<Future<Void>> check) {
+        this.check = check;
+    }
+
+    synchronized boolean isOpen(@Nullable HttpConnection connection) {
+        return connection != null && connection == checked && result.succeeded();
+    }
+
+    /** Completes on the caller's context; fails with {@link UnsentException}. Concurrent calls share one check. */
+    synchronized Future<Void> pass(HttpConnection connection, Context caller) {
+        if (connection != checked || result.failed()) {
+            checked = connection;
+            result = check.get();
+        }
+        Promise<Void> passed = Promise.promise();
+        result.onComplete(
+                admitted -> caller.runOnContext(v -> passed.complete()),
+                cause ->
+                        caller.runOnContext(v -> passed.fail(new UnsentException(String.valueOf(cause.getMessage())))));
+        return passed.future();
+    }
+}

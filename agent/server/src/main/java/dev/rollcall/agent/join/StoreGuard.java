@@ -1,0 +1,189 @@
+package dev.rollcall.agent.join;
+
+import dev.rollcall.agent.call.Backend;
+import dev.rollcall.agent.client.Admission;
+import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.client.Upstream;
+import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.Member;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a client agent at one store. It asks each new connection for its store. If that is not certainly the followed one,
+ * it asks all endpoints, lets {@link StoreChoice} decide, and refuses the endpoints of other stores. An endpoint that does
+ * not tell its store is used. Runs on one event loop.
+ */
+public final class StoreGuard implements Admission {
+    private static final Logger log = LoggerFactory.getLogger(StoreGuard.class);
+    private static final long REVIEW_ALL_NANOS = TimeUnit.MINUTES.toNanos(5);
+
+    private final Context context;
+    private final Upstream upstream;
+    private final List<Endpoint> join;
+    private final UnaryOperator<Backend> asAgent;
+    private final StoreChoice choice = new StoreChoice();
+    /** Endpoints of {@code --join} that have responded as a member of the followed store, with its id. */
+    private final Map<Endpoint, Long> confirmed = new HashMap<>();
+
+    private Set<Endpoint> reported = Set.of();
+    private long reviewedAllNanos = System.nanoTime();
+
+    /**
+     * @param join the endpoints that the operator has named
+     * @param asAgent adds the credentials of this agent
+     */
+    public StoreGuard(Vertx vertx, Upstream upstream, List<Endpoint> join, UnaryOperator<Backend> asAgent) {
+        this.context = vertx.getOrCreateContext();
+        this.upstream = upstream;
+        this.join = join;
+        this.asAgent = asAgent;
+    }
+
+    @Override
+    public Future<Void> check(Endpoint endpoint, Backend connection) {
+        Promise<Void> result = Promise.promise();
+        context.runOnContext(v -> query(endpoint, connection)
+                .compose(this::admit, cause -> isLost(cause) ? Future.failedFuture(cause) : Future.succeededFuture())
+                .onComplete(result));
+        return result.future();
+    }
+
+    /** A slow endpoint is left to the failover, and {@link #review} asks it again. */
+    private static boolean isLost(Throwable cause) {
+        return cause instanceof EtcdException error
+                && error.code() == EtcdError.TIMEOUT.code()
+                && !error.text().equals(EtcdError.TIMEOUT.text())
+                && !error.text().equals(EtcdError.NOT_SUPPORTED_FOR_LEARNER.text());
+    }
+
+    private Future<Void> admit(StoreView view) {
+        if (choice.confirm(view)) {
+            return Future.succeededFuture();
+        }
+        if (choice.followed() == null && coversJoin(view)) {
+            choice.choose(List.of(view), true);
+            return Future.succeededFuture();
+        }
+        return survey(view)
+                .compose(chosen -> chosen.isSameCluster(view)
+                        ? Future.succeededFuture()
+                        : Future.failedFuture("belongs to another store than " + chosen.endpoint()));
+    }
+
+    private boolean coversJoin(StoreView view) {
+        return Stream.concat(
+                        Stream.of(view.endpoint()), view.members().stream().flatMap(MemberDiscovery::clientEndpoints))
+                .toList()
+                .containsAll(join);
+    }
+
+    /**
+     * Asks the endpoints of {@code --join} that have not responded as current members, and every few minutes all of them,
+     * because another store may have appeared there.
+     *
+     * @param members the current members of the followed store
+     */
+    void review(List<Member> members) {
+        context.runOnContext(v -> {
+            choice.membersChanged(members);
+            confirmed.values().retainAll(members.stream().map(Member::getID).toList());
+            if (System.nanoTime() - reviewedAllNanos > REVIEW_ALL_NANOS) {
+                reviewedAllNanos = System.nanoTime();
+                confirmed.clear();
+            }
+            if (join.size() > 1) {
+                join.stream()
+                        .filter(endpoint -> !confirmed.containsKey(endpoint))
+                        .forEach(this::review);
+            }
+        });
+    }
+
+    private void review(Endpoint endpoint) {
+        query(endpoint).onSuccess(view -> {
+            if (choice.confirm(view) && !reported.contains(endpoint)) {
+                confirmed.put(endpoint, view.memberId());
+            } else {
+                survey(view);
+            }
+        });
+    }
+
+    /** Asks all other endpoints, and returns a view of the store to follow. */
+    private Future<StoreView> survey(StoreView known) {
+        List<Future<StoreView>> queries = upstream.endpoints().stream()
+                .map(endpoint -> endpoint.equals(known.endpoint()) ? Future.succeededFuture(known) : query(endpoint))
+                .toList();
+        Promise<StoreView> chosen = Promise.promise();
+        Future.join(queries)
+                .onComplete(all -> context.runOnContext(v -> chosen.complete(
+                        choose(Stream.concat(Stream.of(known), queries.stream().map(Future::result))
+                                .filter(Objects::nonNull)
+                                .distinct()
+                                .toList()))));
+        return chosen.future();
+    }
+
+    private StoreView choose(List<StoreView> views) {
+        @Nullable StoreView before = choice.followed();
+        boolean complete = views.stream().map(StoreView::endpoint).toList().containsAll(join);
+        StoreView chosen = choice.choose(views, complete);
+        List<StoreView> others =
+                views.stream().filter(view -> !view.isSameCluster(chosen)).toList();
+        if (before != null && !chosen.isSameCluster(before)) {
+            log.warn("following the store at {} instead of the one that was at {}", chosen, before);
+            confirmed.clear();
+            upstream.endpoints().forEach(upstream::checkAgain);
+        }
+        others.forEach(view -> upstream.checkAgain(view.endpoint()));
+        report(chosen, others, views.contains(chosen));
+        return chosen;
+    }
+
+    private void report(StoreView chosen, List<StoreView> others, boolean responds) {
+        Set<Endpoint> endpoints = others.stream().map(StoreView::endpoint).collect(Collectors.toSet());
+        if (endpoints.equals(reported)) {
+            return;
+        }
+        reported = endpoints;
+        if (others.isEmpty()) {
+            log.info("all endpoints that respond belong to one store again");
+            return;
+        }
+        log.warn(
+                "--join names two different stores: this agent {} the one at {} and ignores the one at {}. If that was"
+                        + " founded by mistake, stop it and add its machine as a member with an empty data directory;"
+                        + " if it is the right one, restart this agent with only its endpoints in --join",
+                responds ? "uses" : "waits for",
+                chosen,
+                others.stream().map(StoreView::toString).collect(Collectors.joining(", ")));
+    }
+
+    private Future<StoreView> query(Endpoint endpoint) {
+        return query(endpoint, upstream.unchecked(endpoint)).onComplete(done -> upstream.release(endpoint));
+    }
+
+    /** Completes on the loop of this guard, also if a login that another loop has started completes the calls. */
+    private Future<StoreView> query(Endpoint endpoint, Backend backend) {
+        Promise<StoreView> view = Promise.promise();
+        StoreView.query(endpoint, asAgent.apply(backend))
+                .onComplete(result -> context.runOnContext(v -> view.handle(result)));
+        return view.future();
+    }
+}

@@ -1,0 +1,120 @@
+package dev.rollcall.agent.join;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.call.Backend;
+import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.member.membership.ClusterIdentity;
+import dev.rollcall.agent.store.StoreIds;
+import dev.rollcall.storage.api.Member;
+import dev.rollcall.storage.api.MemberListResponse;
+import dev.rollcall.storage.api.StatusResponse;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** What one endpoint reports about its store. Needs no quorum. */
+record StoreView(Endpoint endpoint, StatusResponse status, List<Member> members) {
+    private static final CallContext CONTEXT = CallContext.internal(false, 2_000);
+
+    static Future<StoreView> query(Endpoint endpoint, Backend backend) {
+        Future<byte[]> status = backend.unary(EtcdMethod.STATUS, new byte[0], CONTEXT);
+        Future<byte[]> members = backend.unary(EtcdMethod.MEMBER_LIST, new byte[0], CONTEXT);
+        return Future.all(status, members).compose(both -> {
+            try {
+                return Future.succeededFuture(new StoreView(
+                        endpoint,
+                        StatusResponse.parseFrom(status.result()),
+                        MemberListResponse.parseFrom(members.result()).getMembersList()));
+            } catch (InvalidProtocolBufferException e) {
+                return Future.failedFuture(e);
+            }
+        });
+    }
+
+    long clusterId() {
+        return status.getHeader().getClusterId();
+    }
+
+    /** Returns 0 for etcd and for members of earlier releases. */
+    long storeId() {
+        return StoreIds.of(status.getHeader());
+    }
+
+    long memberId() {
+        return status.getHeader().getMemberId();
+    }
+
+    long revision() {
+        return status.getHeader().getRevision();
+    }
+
+    boolean hasLeader() {
+        return status.getLeader() != 0;
+    }
+
+    /** Whether no key was ever written. */
+    boolean isEmpty() {
+        return revision() <= 1;
+    }
+
+    Set<Long> memberIds() {
+        return members.stream().map(Member::getID).collect(Collectors.toSet());
+    }
+
+    /**
+     * Whether both belong to one cluster. Member ids depend on addresses, so two clusters with the same members cannot run
+     * at the same time, and there is nothing to choose between them.
+     */
+    boolean isSameCluster(StoreView other) {
+        if (clusterId() != other.clusterId()) {
+            return false;
+        }
+        if (memberIds().equals(other.memberIds())) {
+            return true;
+        }
+        if (storeId() != 0 && other.storeId() != 0) {
+            return storeId() == other.storeId();
+        }
+        // One common member proves nothing: a founder that starts again without its data has its first id.
+        return memberIds().stream().filter(other.memberIds()::contains).count() > 1
+                || (memberIds().contains(other.memberId()) && other.memberIds().contains(memberId()));
+    }
+
+    /** Whether this is certainly the store of an earlier view, and has not started again from nothing. */
+    boolean continues(StoreView earlier) {
+        return (storeId() != 0 && earlier.storeId() != 0)
+                ? storeId() == earlier.storeId()
+                : isSameCluster(earlier) && revision() >= earlier.revision();
+    }
+
+    /**
+     * Whether this cluster was founded with the flags that the other one has outgrown: it has the initial members of their
+     * common cluster id. So has the result of {@code --force-new-cluster} or of etcd's restore, which replaces a cluster
+     * without a leader. The first has a higher term, and the second has no store id.
+     */
+    boolean repeatsFoundingOf(StoreView other) {
+        return clusterId() == other.clusterId()
+                && !isSameCluster(other)
+                && hasInitialMembers()
+                && !other.hasInitialMembers()
+                && (other.hasLeader() || (storeId() != 0 && status.getRaftTerm() <= other.status.getRaftTerm()));
+    }
+
+    private boolean hasInitialMembers() {
+        return ClusterIdentity.clusterId(memberIds()) == clusterId();
+    }
+
+    /** The view of a store that no longer responds. */
+    StoreView withoutLeader() {
+        return new StoreView(endpoint, status.toBuilder().setLeader(0).build(), members);
+    }
+
+    @Override
+    public String toString() {
+        return endpoint + " (cluster " + Long.toHexString(clusterId()) + ", " + members.size()
+                + (members.size() == 1 ? " member" : " members") + ", revision " + revision() + ")";
+    }
+}

@@ -1,0 +1,99 @@
+package dev.rollcall.agent.join;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.member.membership.ClusterIdentity;
+import dev.rollcall.agent.store.StoreIds;
+import dev.rollcall.storage.api.Member;
+import dev.rollcall.storage.api.ResponseHeader;
+import dev.rollcall.storage.api.StatusResponse;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+/** The cluster was founded by member 1. A store id of 0 stands for etcd and for earlier releases. */
+class StoreChoiceTest {
+    private static final long CLUSTER = ClusterIdentity.clusterId(List.of(1L));
+
+    private final StoreChoice choice = new StoreChoice();
+
+    @Test
+    void prefersGrownClusterToRepeatedFoundingWhateverTheRevisions() {
+        for (long id : new long[] {0, 7}) {
+            StoreView again = view(CLUSTER, id * 2, 900, 2, 1);
+            for (StoreView grown : List.of(view(CLUSTER, id, 5, 4, 2, 3), view(CLUSTER, id, 5, 4, 2, 1, 3))) {
+                StoreChoice first = new StoreChoice();
+                assertEquals(again, first.choose(List.of(again), false));
+                assertEquals(grown, first.choose(List.of(again, grown), true));
+            }
+        }
+    }
+
+    @Test
+    void waitsInsteadOfFollowingEmptyOrRefoundedStore() {
+        StoreView real = view(CLUSTER, 7, 50, 4, 2, 3);
+        choice.choose(List.of(real), false);
+        for (StoreView other : List.of(view(99, 0, 1, 2, 1), view(CLUSTER, 8, 6, 2, 1))) {
+            assertFalse(choice.confirm(other));
+            assertEquals(real.endpoint(), choice.choose(List.of(other), false).endpoint());
+            assertEquals(real.withoutLeader(), choice.choose(List.of(other, real.withoutLeader()), true));
+        }
+    }
+
+    @Test
+    void followsRestoredOrForcedStoreWhileOtherMembersStayDown() {
+        StoreView restored = view(99, 8, 20, 4, 1);
+        StoreView forced = view(CLUSTER, 8, 50, 6, 1);
+        StoreView restoredEtcd = view(CLUSTER, 0, 20, 2, 1);
+        for (StoreView next : List.of(restored, forced, restoredEtcd)) {
+            StoreChoice each = new StoreChoice();
+            each.choose(List.of(view(CLUSTER, next.storeId() == 0 ? 0 : 7, 50, 4, 2, 1, 3)), true);
+            assertEquals(next, each.choose(List.of(next), false));
+        }
+    }
+
+    @Test
+    void followsEmptyStoreIfJoinNamesNoOther() {
+        choice.choose(List.of(view(CLUSTER, 7, 50, 4, 2, 3)), true);
+        StoreView empty = view(CLUSTER, 8, 1, 2, 1);
+        assertEquals(empty, choice.choose(List.of(empty), true));
+    }
+
+    @Test
+    void staysWhenLargerStoreTakesOverAnAddress() {
+        StoreView own = view(CLUSTER, 7, 50, 4, 2, 3);
+        StoreView foreign = view(99, 8, 9_000, 9, 1);
+        choice.choose(List.of(own), true);
+        assertEquals(own, choice.choose(List.of(foreign, own), true));
+        assertEquals(own.endpoint(), choice.choose(List.of(foreign), false).endpoint());
+    }
+
+    @Test
+    void recognizesNewMemberOfStoreWithoutId() {
+        choice.choose(List.of(view(CLUSTER, 0, 50, 4, 1, 2, 3)), true);
+        choice.membersChanged(view(CLUSTER, 0, 50, 4, 2, 3, 4).members());
+        assertTrue(choice.confirm(view(CLUSTER, 0, 60, 5, 4, 3, 5)));
+    }
+
+    /** @param members the first one responds */
+    private static StoreView view(long clusterId, long storeId, long revision, long term, long... members) {
+        ResponseHeader header = ResponseHeader.newBuilder()
+                .setClusterId(clusterId)
+                .setMemberId(members[0])
+                .setRevision(revision)
+                .build();
+        return new StoreView(
+                new Endpoint("n" + members[0], 2379),
+                StatusResponse.newBuilder()
+                        .setHeader(StoreIds.with(header, storeId))
+                        .setLeader(members[0])
+                        .setRaftTerm(term)
+                        .build(),
+                LongStream.of(members)
+                        .mapToObj(id -> Member.newBuilder().setID(id).build())
+                        .toList());
+    }
+}
