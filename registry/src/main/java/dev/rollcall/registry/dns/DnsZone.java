@@ -1,15 +1,14 @@
 package dev.rollcall.registry.dns;
 
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.TableSnapshot;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,15 +27,17 @@ public final class DnsZone {
     public static final int MAX_DOMAIN_LENGTH = 100;
 
     private static final String SERVICE = "service";
-    private static final int MAX_CACHED_SERVICES = 10_000;
     private static final int MAX_ALIASES = 8;
 
     private final String domain;
     private final String serviceSuffix;
     private final EndpointGroup noEndpoints;
-    private final Map<String, ServiceNames> cachedNames = new ConcurrentHashMap<>();
+    /** Stands for endpoints that the table may have left out, because of its memory limit. */
+    private final EndpointGroup unknown;
+
+    private final ServiceNamesCache services;
     private final ReverseNames reverseNames = new ReverseNames();
-    private final TagLabels tagLabels = new TagLabels();
+    private final SnapshotIndex<Set<String>> tags = new SnapshotIndex<>(DnsZone::tags);
     private volatile List<String> serverAddresses = List.of();
     private volatile Consumer<String> datacenterListener = datacenter -> {};
 
@@ -53,6 +54,8 @@ public final class DnsZone {
         this.domain = domain + ".";
         this.serviceSuffix = SERVICE + "." + this.domain;
         this.noEndpoints = new EndpointGroup(List.of(), serviceSuffix);
+        this.unknown = new EndpointGroup(List.of(), serviceSuffix);
+        this.services = new ServiceNamesCache(serviceSuffix);
     }
 
     /** Sets the IP addresses of this name server, which its NS record refers to. Thread-safe. */
@@ -141,6 +144,9 @@ public final class DnsZone {
                 List.of(name.substring(0, name.length() - domain.length() - 1).split("\\.", -1));
         int datacenter = datacenterAt(labels);
         EndpointGroup group = group(question.snapshot(), labels.subList(0, datacenter));
+        if (group == unknown) {
+            return DnsAnswer.error(DnsResponseCode.SERVFAIL, name, question.type());
+        }
         // Any single label may be a datacenter.
         if (group == null && labels.size() > 1) {
             return new DnsAnswer(
@@ -196,8 +202,9 @@ public final class DnsZone {
         if (byProtocol != null && byProtocol != noEndpoints) {
             return byProtocol;
         }
-        ServiceNames service = serviceNames(snapshot, name);
-        return service == null ? byProtocol : service.below(labels.subList(0, last - 1));
+        ServiceNames service = services.get(snapshot, name);
+        EndpointGroup group = service == null ? null : service.below(labels.subList(0, last - 1));
+        return group == null && byProtocol != null ? byProtocol : unlessLeftOut(snapshot, name, group);
     }
 
     /** Resolves {@code _orders._tcp} (RFC 2782). Any other protocol is a tag, as in Consul. */
@@ -208,32 +215,34 @@ public final class DnsZone {
         }
         boolean tcp = protocol.equals("_tcp");
         if (labels.size() == 1) {
-            return tcp || tagLabels.contains(snapshot, protocol.substring(1)) ? noEndpoints : null;
+            return tcp || tags.of(snapshot).contains(protocol.substring(1)) ? noEndpoints : null;
         }
-        ServiceNames service = serviceNames(snapshot, labels.get(0).substring(1));
-        if (service == null) {
-            return null;
+        String name = labels.get(0).substring(1);
+        ServiceNames service = services.get(snapshot, name);
+        EndpointGroup group = null;
+        if (service != null) {
+            group = tcp ? service.below(List.of()) : service.tag(protocol.substring(1));
         }
-        return tcp ? service.below(List.of()) : service.tag(protocol.substring(1));
+        return unlessLeftOut(snapshot, name, group);
     }
 
-    /** @param label name of a service, or the name that a Consul client has registered it with */
-    private @Nullable ServiceNames serviceNames(TableSnapshot snapshot, String label) {
-        ServiceNames names = cachedNames.get(label);
-        ServiceView view =
-                snapshot.service(names == null ? DerivedLabel.of(DnsQuery.unescaped(label)) : names.service());
-        if (view.instances().isEmpty()) {
-            cachedNames.remove(label);
-            return null;
-        }
-        if (names == null || !names.isOf(view)) {
-            if (cachedNames.size() >= MAX_CACHED_SERVICES) {
-                cachedNames.clear();
-            }
-            names = new ServiceNames(view, serviceSuffix);
-            cachedNames.put(label, names);
-        }
-        return names;
+    /** Returns the tags of all services, which decide whether a name such as {@code _canary.service} exists. */
+    private static Set<String> tags(TableSnapshot snapshot) {
+        return snapshot.services().stream()
+                .flatMap(service -> service.instances().stream())
+                .flatMap(instance -> instance.tags().stream())
+                .distinct()
+                .filter(DnsRecord::isDomainName)
+                .map(DnsQuery::normalizedName)
+                .collect(Collectors.toSet());
+    }
+
+    /** An incomplete list of a service does not show that a name is missing or has no endpoints. */
+    private @Nullable EndpointGroup unlessLeftOut(TableSnapshot snapshot, String label, @Nullable EndpointGroup group) {
+        boolean none = group == null || group.isEmpty();
+        return none && snapshot.isIncomplete() && snapshot.isIncomplete(ServiceNamesCache.service(label))
+                ? unknown
+                : group;
     }
 
     private String serverName() {

@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The endpoints of one DNS name and their records, which are cached per type. */
 final class EndpointGroup {
+    /** Longer TXT records are not cached, because each tag of a service would have its own copy. */
+    private static final int MAX_CACHED_TEXT = 4_096;
+
     private final List<Instance> endpoints;
     private final String serviceSuffix;
     private volatile Prepared prepared = new Prepared(-1, List.of(), Map.of());
@@ -38,11 +41,40 @@ final class EndpointGroup {
         if (!aliases.isEmpty() && !type.equals(DnsRecordType.SRV)) {
             return List.of(aliases.get(Math.floorMod(rotation, aliases.size())));
         }
-        boolean served = type.equals(DnsRecordType.A)
-                || type.equals(DnsRecordType.AAAA)
-                || type.equals(DnsRecordType.SRV)
-                || type.equals(DnsRecordType.TXT);
+        if (type.equals(DnsRecordType.TXT)) {
+            return texts(known);
+        }
+        boolean served =
+                type.equals(DnsRecordType.A) || type.equals(DnsRecordType.AAAA) || type.equals(DnsRecordType.SRV);
         return served ? known.records().computeIfAbsent(type, missing -> make(missing, ttlSeconds)) : List.of();
+    }
+
+    boolean isEmpty() {
+        return endpoints.isEmpty();
+    }
+
+    /** Returns the distinct metadata, until it exceeds the size of a response. */
+    private List<DnsRecord> texts(Prepared known) {
+        List<DnsRecord> cached = known.records().get(DnsRecordType.TXT);
+        if (cached != null) {
+            return cached;
+        }
+        Map<String, DnsRecord> records = new LinkedHashMap<>();
+        int length = 0;
+        for (int i = 0; i < endpoints.size() && length <= DnsResponse.MAX_TCP_BYTES; i++) {
+            for (Map.Entry<String, String> meta : endpoints.get(i).meta().entrySet()) {
+                String text = meta.getKey() + "=" + meta.getValue();
+                if (!records.containsKey(text)) {
+                    records.put(text, DnsRecord.text(serviceSuffix, known.ttlSeconds(), text));
+                    length += text.length();
+                }
+            }
+        }
+        List<DnsRecord> texts = List.copyOf(records.values());
+        if (length <= MAX_CACHED_TEXT) {
+            known.records().put(DnsRecordType.TXT, texts);
+        }
+        return texts;
     }
 
     /**
@@ -57,13 +89,6 @@ final class EndpointGroup {
                 if (service != null) {
                     records.put(service.data(), service);
                 }
-            }
-        } else if (type.equals(DnsRecordType.TXT)) {
-            for (Instance instance : endpoints) {
-                instance.meta().forEach((key, value) -> {
-                    String text = key + "=" + value;
-                    records.computeIfAbsent(text, missing -> DnsRecord.text(serviceSuffix, ttlSeconds, text));
-                });
             }
         } else {
             for (Instance instance : endpoints) {
@@ -100,7 +125,8 @@ final class EndpointGroup {
             return null;
         }
         String target = address == null ? withFinalDot(instance.address()) : name;
-        return DnsRecord.service(serviceSuffix, ttlSeconds, instance.weight(), instance.port(), target, address);
+        return DnsRecord.service(
+                serviceSuffix, ttlSeconds, instance.effectiveWeight(), instance.port(), target, address);
     }
 
     static String instanceName(Instance instance, String serviceSuffix) {

@@ -20,9 +20,7 @@ final class ReverseNames {
     private static final int IPV4_LABELS = 4;
     private static final int IPV6_LABELS = 32;
 
-    private volatile Index index = new Index(null, Map.of());
-
-    private record Index(@Nullable TableSnapshot snapshot, Map<String, List<Instance>> instances) {}
+    private final SnapshotIndex<Map<String, List<Instance>>> byAddress = new SnapshotIndex<>(ReverseNames::index);
 
     static boolean isReverse(String name) {
         return name.endsWith(IPV4) || name.endsWith(IPV6);
@@ -31,18 +29,10 @@ final class ReverseNames {
     /** Returns the instances with the address of a reverse name; empty if it is not a valid reverse name. */
     List<Instance> at(TableSnapshot snapshot, String name) {
         String address = address(name);
-        if (address == null) {
-            return List.of();
-        }
-        Index known = index;
-        if (known.snapshot() != snapshot) {
-            known = index(snapshot);
-            index = known;
-        }
-        return known.instances().getOrDefault(address, List.of());
+        return address == null ? List.of() : byAddress.of(snapshot).getOrDefault(address, List.of());
     }
 
-    private static Index index(TableSnapshot snapshot) {
+    private static Map<String, List<Instance>> index(TableSnapshot snapshot) {
         Map<String, List<Instance>> instances = new HashMap<>();
         for (ServiceView service : snapshot.services()) {
             for (Instance instance : service.instances()) {
@@ -54,7 +44,7 @@ final class ReverseNames {
                 }
             }
         }
-        return new Index(snapshot, instances);
+        return instances;
     }
 
     private static @Nullable String address(String name) {

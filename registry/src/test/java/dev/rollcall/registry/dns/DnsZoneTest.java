@@ -10,6 +10,7 @@ import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.Records;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.table.EndpointTable;
 import io.netty.handler.codec.dns.DnsRecordType;
@@ -266,6 +267,49 @@ class DnsZoneTest {
             resolve(name + ".rollcall.", DnsRecordType.A);
         }
         assertEquals(List.of("a", "b", "c"), datacenters);
+    }
+
+    @Test
+    void srvHasWeightOfWarningStatus() {
+        InstanceDetails weights = new InstanceDetails("", List.of(), "{\"weights\":{\"Passing\":1,\"Warning\":3}}");
+        put(Records.instance("slow", "s1", "10.0.0.1", Status.WARNING).withDetails(weights));
+        put(Records.instance("slow", "s2", "10.0.0.2", Status.PASSING).withDetails(weights));
+        awaitTable();
+        assertEquals(
+                List.of("0 300 8080 s1.slow.service.rollcall.", "0 100 8080 s2.slow.service.rollcall."),
+                data(resolve("slow", DnsRecordType.SRV)));
+    }
+
+    @Test
+    void failsForInstancesThatTableLeavesOut() {
+        EndpointTable small = new EndpointTable(vertx, store).withMaxBytes(1);
+        small.start();
+        Await.value(small.ready());
+        DnsResolver resolver = new DnsResolver(zone, small, 0);
+        for (String name : List.of("orders", "canary.orders", "_orders._tcp")) {
+            assertEquals(
+                    DnsResponseCode.SERVFAIL,
+                    resolver.resolveShort(name, DnsRecordType.A).code(),
+                    name);
+        }
+        assertEquals(
+                DnsResponseCode.NXDOMAIN,
+                resolver.resolveShort("none", DnsRecordType.A).code());
+    }
+
+    @Test
+    void makesNoMoreTxtRecordsThanResponseCanHold() {
+        List<Instance> instances = new ArrayList<>();
+        for (int i = 0; i < 100; i++) {
+            instances.add(Instance.builder("big", "b" + i, new AgentIdentity("agent-x", 1))
+                    .address("10.0.0.1", 80)
+                    .meta(Map.of("k" + i, "v".repeat(4_000)))
+                    .build());
+        }
+        int records = new EndpointGroup(instances, "service.rollcall.")
+                .records(DnsRecordType.TXT, 0, 0)
+                .size();
+        assertEquals(DnsResponse.MAX_TCP_BYTES / 4_000 + 1, records, "one more than fits, so that TC is set");
     }
 
     @Test
