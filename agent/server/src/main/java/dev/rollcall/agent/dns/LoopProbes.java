@@ -29,6 +29,8 @@ final class LoopProbes {
     private final Random random;
     private final int timeoutMs;
     private final Map<InetSocketAddress, String> sent = new HashMap<>();
+    /** Servers repeat a query that fails. */
+    private String lastLogged = "";
 
     LoopProbes(EventLoop loop, Random random, int timeoutMs) {
         this.loop = loop;
@@ -51,8 +53,12 @@ final class LoopProbes {
 
     /** Whether a query is a probe of this agent. If so, logs the loop. */
     boolean returned(DnsQuery query) {
+        if (query.name().equals(lastLogged)) {
+            return true;
+        }
         for (Map.Entry<InetSocketAddress, String> probe : sent.entrySet()) {
             if (probe.getValue().equals(query.name())) {
+                lastLogged = query.name();
                 LOG.warn(
                         "DNS forwarding loop: the name server {} sends queries for {} back to this agent; remove it from"
                                 + " --{}, or let it forward only the names of --{}",

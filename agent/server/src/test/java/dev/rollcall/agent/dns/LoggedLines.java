@@ -1,5 +1,6 @@
 package dev.rollcall.agent.dns;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
@@ -17,6 +18,7 @@ final class LoggedLines extends AppenderBase<ILoggingEvent> implements AutoClose
         start();
         logger.addAppender(this);
         logger.setAdditive(false);
+        logger.setLevel(Level.INFO);
     }
 
     List<String> lines() {
@@ -32,5 +34,6 @@ final class LoggedLines extends AppenderBase<ILoggingEvent> implements AutoClose
     public void close() {
         logger.detachAppender(this);
         logger.setAdditive(true);
+        logger.setLevel(null);
     }
 }
