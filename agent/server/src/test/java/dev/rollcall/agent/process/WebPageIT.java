@@ -100,6 +100,9 @@ class WebPageIT {
             browser.click("//button[starts-with(., 'rollcall/instances/web/web-n1')]");
             awaitText(browser, "\"status\": \"draining\"");
             assertFalse(browser.text().contains("Edit"), "keys are read-only without --ui-writes");
+            put(address, "text/a\u009b\u202eb", "");
+            browser.open(address + "/ui/#/keys/text");
+            awaitText(browser, "text/a\\u009b\\u202eb");
 
             voter.kill();
             awaitText(browser, "Not connected");
@@ -111,9 +114,13 @@ class WebPageIT {
     /** Writes the key of an agent with {@code --role auto}. */
     private static void offerVoter(String agent, String name, String peerUrl) throws Exception {
         AgentOffer offer = new AgentOffer(name, List.of(peerUrl), "", 0);
+        put(agent, offer.key(1), offer.encode());
+    }
+
+    private static void put(String agent, String key, String value) throws Exception {
         String request = new JsonObject()
-                .put("key", base64(offer.key(1)))
-                .put("value", base64(offer.encode()))
+                .put("key", base64(key))
+                .put("value", base64(value))
                 .encode();
         HttpResponse<String> response = HttpClient.newHttpClient()
                 .send(

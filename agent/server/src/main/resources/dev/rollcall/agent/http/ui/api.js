@@ -1,5 +1,5 @@
 // Requests to the agent that serves this page.
-import { h } from './dom.js';
+import { h, plain } from './dom.js';
 
 /** The agent may be behind a proxy that serves it below a path of its own. */
 const ROOT = new URL('..', document.baseURI);
@@ -73,7 +73,7 @@ export function login() {
         sessionStorage.setItem(TOKEN, response.token);
         dialog.close('yes');
       } catch (error) {
-        problem.textContent = error.message;
+        problem.textContent = plain(error.message);
       }
     };
     const dialog = h('dialog', { onclose: () => { dialog.remove(); resolve(dialog.returnValue === 'yes'); } },

@@ -1,6 +1,6 @@
 // The frame of the page: views, connection state and keyboard.
 import { follow, get } from './api.js';
-import { h, time } from './dom.js';
+import { h, plain, time } from './dom.js';
 import { historyView } from './history.js';
 import { keysView } from './keys.js';
 import { membersView } from './members.js';
@@ -58,7 +58,7 @@ function decoded(text) {
 
 function title() {
   const lost = document.body.dataset.connection === 'lost';
-  document.title = `${lost ? '(not connected) ' : ''}${view.title} · Rollcall`;
+  document.title = `${lost ? '(not connected) ' : ''}${plain(view.title)} · Rollcall`;
 }
 
 function show(connection, label, ...message) {
@@ -120,7 +120,7 @@ function lost(error, heard) {
 async function identify() {
   try {
     shared.agent = await get('v1/agent');
-    document.getElementById('agent').textContent = `${shared.agent.id} · ${shared.agent.role}`;
+    document.getElementById('agent').textContent = `${plain(shared.agent.id)} · ${shared.agent.role}`;
     view.changed?.(new Set());
   } catch {
     // The stream reports lost connections.

@@ -1,5 +1,13 @@
 // Elements and text. Names, check outputs and values come from services and clients, so text is only ever set as text.
 
+/** Control characters except for tabs and line breaks, and marks that change the direction of text. */
+const CONTROL = /(?![\t\n\r])[\p{Cc}\p{Bidi_Control}\u2028\u2029\ufeff]/gu;
+
+/** Returns a text with escapes for the characters that are invisible or reorder their neighbours. */
+export function plain(text) {
+  return text.replace(CONTROL, control => `\\u${control.charCodeAt(0).toString(16).padStart(4, '0')}`);
+}
+
 /** Creates an element. Attributes that begin with "on" are event listeners; empty ones are left out. */
 export function h(tag, attributes, ...children) {
   const element = document.createElement(tag);
@@ -10,7 +18,8 @@ export function h(tag, attributes, ...children) {
       element.setAttribute(name, value === true ? '' : value);
     }
   }
-  element.append(...children.flat(3).filter(child => child !== undefined && child !== null && child !== false));
+  element.append(...children.flat(3).filter(child => child !== undefined && child !== null && child !== false)
+    .map(child => (typeof child === 'string' ? plain(child) : child)));
   return element;
 }
 

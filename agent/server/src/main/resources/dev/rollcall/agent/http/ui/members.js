@@ -1,6 +1,6 @@
 // The members of the cluster.
 import { get } from './api.js';
-import { bytes, count, h, notice, update } from './dom.js';
+import { bytes, count, h, notice, plain, update } from './dom.js';
 
 const INTERVAL_MS = 3_000;
 
@@ -47,7 +47,7 @@ export function membersView(shared) {
         const leader = members.find(member => member.leader);
         const up = members.filter(member => member.term !== null).length;
         const change = members.map(member => member.plannedChange).find(Boolean);
-        const text = change ? `Autopilot: ${change}` : '';
+        const text = change ? `Autopilot: ${plain(change)}` : '';
         if (plan.textContent !== text) { // a screen reader says each change once
           plan.textContent = text;
         }
@@ -55,7 +55,7 @@ export function membersView(shared) {
         message.replaceChildren(...(leader ? [] : [h('div', { class: 'alert' },
           h('p', { role: 'alert' }, h('strong', {}, 'No leader. '), 'The store accepts no writes until a majority of the voters is connected.'))]));
         update(body, members.map(member => ({
-          member, lag: applied - member.applied, own: shared.agent.role === 'voter' && member.name === shared.agent.id,
+          member, lag: applied - member.applied, own: shared.agent.role !== 'client' && member.name === shared.agent.id,
         })), ({ member }) => member.id, memberRow);
       } catch (error) {
         summary.textContent = '';
@@ -65,10 +65,10 @@ export function membersView(shared) {
       }
       const { id, role, upstream, checkProblem } = shared.agent;
       own.textContent = role === 'client'
-        ? `This page comes from the client agent ${id}, which is ${upstream ? `connected to ${upstream}` : 'not connected to a member'}.`
+        ? `This page comes from the client agent ${plain(id)}, which is ${upstream ? `connected to ${upstream}` : 'not connected to a member'}.`
         : '';
       if (checkProblem) {
-        own.textContent += ` Health checks cannot run: ${checkProblem}`;
+        own.textContent += ` Health checks cannot run: ${plain(checkProblem)}`;
       }
     }
     if (!closed) {

@@ -182,7 +182,7 @@ export function serviceView(shared, name) {
 
   async function drain(undo) {
     const agreed = undo || await confirm(`Drain ${name}?`,
-      `The instances of ${name} at this agent get no new requests. They keep running, and you can return them to traffic.`, 'Drain');
+      `The instances of ${name} at this agent get no new requests. They keep running, and stay drained across restarts until you return them to traffic.`, 'Drain');
     if (agreed) {
       await change(() => post('v1/agent/drain', undo ? { service: name, undo: true } : { service: name }));
     }
