@@ -9,6 +9,7 @@ import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
+import dev.rollcall.agent.cli.Commands;
 import dev.rollcall.agent.config.Version;
 import dev.rollcall.agent.config.flags.ConfigLoader;
 import dev.rollcall.agent.etcd.rpc.MemoryBackend;
@@ -23,6 +24,8 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,6 +43,7 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.net.ssl.SSLParameters;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -48,6 +52,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class CommandsTest {
+    private static final String ANY_REQUEST = "*";
+
     private final Map<String, String> responses = new ConcurrentHashMap<>();
     private final List<String> requests = new CopyOnWriteArrayList<>();
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -58,11 +64,12 @@ class CommandsTest {
     @BeforeEach
     void startAgent() throws IOException {
         agent = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        responses.put("GET /version", "{\"rollcall\":\"0.2.0\"}");
         agent.createContext("/", exchange -> {
             String body = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
             String request = exchange.getRequestMethod() + " " + exchange.getRequestURI();
             requests.add((request + " " + body).strip());
-            String response = responses.get(request);
+            String response = responses.getOrDefault(request, responses.get(ANY_REQUEST));
             byte[] bytes = (response == null ? "{\"detail\":\"not here\"}" : response).getBytes(StandardCharsets.UTF_8);
             exchange.getResponseHeaders().set("Age", Integer.toString(ageSeconds));
             exchange.sendResponseHeaders(response == null ? 404 : 200, bytes.length);
@@ -119,10 +126,10 @@ class CommandsTest {
                 """);
         assertEquals(0, query("instances", "orders"));
         assertEquals("""
-                ID     ADDRESS       STATUS    ZONE  WEIGHT  TAGS
-                o-1    10.0.0.7:80   passing   eu    100     a,b
-                o-2    [fd00::1]:81  critical  -     1       -
-                o?[2J  x:1           passing   -     1       -
+                ID          ADDRESS       STATUS    ZONE  WEIGHT  TAGS
+                o-1         10.0.0.7:80   passing   eu    100     a,b
+                o-2         [fd00::1]:81  critical  -     1       -
+                o\\u001b[2J  x:1           passing   -     1       -
                 """, stdout());
     }
 
@@ -226,7 +233,7 @@ class CommandsTest {
                 o-1  h:1      starting  -     1       -
                 o-2  h:2      critical  -     1       -
                 o-3  h:3      passing   -     1       -
-                o-1: check https://h/ is starting: not? trusted
+                o-1: check https://h/ is starting: not\\u001b trusted
                 o-2: agent a2 runs the checks: query that agent with --endpoints for the reason
                 o-3: check tcp cannot be run by the agent: Too many open files
                 """, stdout());
@@ -290,6 +297,133 @@ class CommandsTest {
         assertEquals("rollcall: " + address() + " returned 404: not here\n", stderr());
     }
 
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "<html>|services",
+                "{}|services",
+                "|services",
+                "[]|instances a",
+                "{}|history",
+                "{}|members",
+                "{}|drain",
+                "{}|services confirm a",
+                "<html>|kv get a",
+                "<html>|kv watch a",
+                "<html>|status",
+            })
+    void namesPortOfAnotherProgramAsDoctorDoes(@Nullable String body, String command) {
+        responses.clear();
+        if (body != null) {
+            responses.put(ANY_REQUEST, body);
+        }
+        assertEquals(1, query(command.split(" ", -1)));
+        String expected = address() + " is not an agent of Rollcall: name agents with --endpoints";
+        assertTrue((stdout() + stderr()).contains(expected), () -> stdout() + stderr());
+    }
+
+    @Test
+    void namesPortThatClosesConnectionsLikePeerPort() throws Exception {
+        try (ServerSocket peer = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
+            Thread closer = new Thread(() -> {
+                while (!peer.isClosed()) {
+                    try (Socket connection = peer.accept()) {
+                        var unused = connection.getInputStream().read(new byte[1_000]);
+                    } catch (IOException closed) {
+                        // The test has ended, or the client has closed the connection.
+                    }
+                }
+            });
+            closer.start();
+            String at = "127.0.0.1:" + peer.getLocalPort();
+            for (String command : List.of("services", "member list")) {
+                assertEquals(1, run((command + " --endpoints " + at).split(" ", -1)));
+                assertEquals(
+                        "rollcall: " + at + " does not respond: it closes the connection: name the client port of an"
+                                + " agent with --endpoints, not its peer port\n",
+                        stderr());
+            }
+        }
+    }
+
+    @Test
+    void textOfUsersStaysText() {
+        String text = "a\u001b[2J\u009b\u202eb";
+        String escaped = "a\\u001b[2J\\u009b\\u202eb";
+        JsonObject event = new JsonObject().put("reason", text);
+        responses.put(
+                "GET /v1/history?limit=100",
+                new JsonObject().put("events", List.of(event)).encode());
+        responses.put(
+                "GET /v1/members",
+                JsonArray.of(new JsonObject().put("plannedChange", text)).encode());
+        for (String command : List.of("history", "members", "members -w json", "instances " + text, text)) {
+            query(command.split(" ", -1));
+            String output = stdout() + stderr();
+            assertTrue(output.chars().allMatch(c -> c == '\n' || (c >= ' ' && c <= '~')), output);
+            assertTrue(
+                    command.startsWith("instances")
+                            || output.replace("001B", "001b").contains(escaped),
+                    output);
+        }
+        assertEquals(0, query("history", "-w", "json"));
+        assertEquals(event, new JsonObject(stdout()).getJsonArray("events").getJsonObject(0));
+    }
+
+    @Test
+    void namesCheckOfAnotherAgentThatNeverPassed() {
+        responses.put("GET /v1/services", """
+                {"services":[{"name":"orders","endpoints":1,"instances":2,"statuses":{"passing":1,"critical":1}}]}""");
+        responses.put("GET /v1/services/orders?all=true", """
+                {"instances":[{"id":"o-1","address":"h","port":1,"status":"critical","agent":{"id":"a2"},
+                "reason":"connection refused","checks":[{"name":"db","status":"critical"},{"name":"b","status":"passing"}]}]}
+                """);
+        assertEquals(0, query("instances", "orders"));
+        assertTrue(stdout().endsWith("\no-1: check db is critical: connection refused\n"), this::stdout);
+        assertEquals(0, query("services"));
+        assertEquals("rollcall: orders has 1 failing instance: see rollcall instances orders\n", stderr());
+    }
+
+    @Test
+    void warnsAboutIncompleteList() {
+        responses.put("GET /v1/services", "{\"services\":[],\"incomplete\":true}");
+        assertEquals(0, query("services"));
+        assertTrue(stderr().startsWith("rollcall: this list is incomplete"), this::stderr);
+    }
+
+    @Test
+    void confirmObeysOptionsBeforeItAndTriesNextEndpoint() {
+        responses.put("POST /v1/services/orders/confirm", "{\"removed\":4}");
+        Map<String, String> other = Map.of("ROLLCALL_ENDPOINTS", "127.0.0.1:1");
+        assertEquals(0, command(other, "services", "--endpoints", address(), "-w", "json", "confirm", "orders"));
+        assertEquals("{\"removed\":4}\n", stdout());
+        assertEquals(0, run("services", "confirm", "orders", "--endpoints", "127.0.0.1:1," + address()));
+    }
+
+    @Test
+    void takesArgumentsAndVariablesLiterally(@TempDir Path directory) throws IOException {
+        String value = "@" + Files.writeString(directory.resolve("file"), "content");
+        try (ServerFixture server = new ServerFixture()) {
+            String at =
+                    ServerFixture.endpoint(server.serve(new MemoryBackend())).toString();
+            assertEquals(0, run("kv", "put", "@@k", value, "--endpoints", at));
+            assertEquals(0, run("kv", "get", "@@k", "--endpoints", at));
+            assertEquals("@@k\n" + value + "\n", stdout());
+        }
+        assertEquals(1, command(Map.of("ROLLCALL_CACERT", "/none/a$$b${c}"), "services", "--endpoints", address()));
+        assertTrue(stderr().contains("/none/a$$b${c}"), this::stderr);
+    }
+
+    @Test
+    void failsIfOutputCannotBeWritten() {
+        responses.put("GET /v1/services", "{\"services\":[]}");
+        PrintStream closed = stream(out);
+        closed.close();
+        assertEquals(1, Commands.run(List.of("services", "--endpoints", address()), Map.of(), closed, stream(err)));
+        assertEquals("rollcall: cannot write to standard output\n", stderr());
+    }
+
     @Test
     void triesNextEndpoint() {
         responses.put("GET /v1/services", "{\"services\":[]}");
@@ -306,6 +440,11 @@ class CommandsTest {
                 "instances|Missing required parameter: 'SERVICE', see rollcall instances --help",
                 "kv|Missing required subcommand, see rollcall kv --help",
                 "kv put k v --lease xyz|--lease: 'xyz' is not a lease id in hexadecimal, see rollcall kv put --help",
+                "kv get k --endpoints 127.0.0.1:1 --limit -1|--limit must not be negative, see rollcall kv get --help",
+                "kv get k --endpoints 127.0.0.1:1 --rev -1|--rev must not be negative, see rollcall kv get --help",
+                "kv watch k --endpoints 127.0.0.1:1 --count -1|--count must not be negative, see rollcall kv watch --help",
+                "services --filter x confirm a --endpoints 127.0.0.1:1|confirm takes no --filter: it removes all suspects of the service, see"
+                        + " rollcall services confirm --help",
                 "drain --wait --undo|--wait and --undo contradict each other, see rollcall drain --help",
                 "--nmae x|unknown flag --nmae: did you mean --name?",
                 "agent stray|unexpected argument 'stray': an agent takes only flags, see --help",
@@ -336,6 +475,7 @@ class CommandsTest {
         words.add("--help");
         assertEquals(0, run(words.toArray(String[]::new)));
         assertTrue(stdout().contains("Example: rollcall " + command));
+        assertFalse(stdout().contains("${"), this::stdout);
     }
 
     @Test
@@ -392,6 +532,7 @@ class CommandsTest {
         String certs = directory.resolve("certs").toString();
         assertEquals(2, run("certs", "init", "--directory", certs));
         assertEquals(2, run("certs", "init", "--hosts", "https://n1:1", "--directory", certs));
+        assertEquals(2, run("certs", "init", "--hosts", "10.0.0.1:2379", "--directory", certs));
         assertEquals(0, run("certs", "init", "--hosts", "n1,10.0.0.1", "--users", "a", "--directory", certs));
         assertEquals(5, stdout().lines().count());
         assertEquals(
@@ -515,7 +656,22 @@ class CommandsTest {
     private int run(Map<String, String> environment, String... args) {
         out.reset();
         err.reset();
-        return new Main(environment, stream(out), stream(err), config -> 40).run(List.of(args));
+        PrintStream standardOut = System.out;
+        PrintStream standardErr = System.err;
+        try {
+            return new Main(environment, stream(out), stream(err), config -> 40).run(List.of(args));
+        } finally {
+            // A command redirects them to the log.
+            System.setOut(standardOut);
+            System.setErr(standardErr);
+        }
+    }
+
+    /** Runs a command with variables. Those of {@link Main} reach only agents. */
+    private int command(Map<String, String> environment, String... args) {
+        out.reset();
+        err.reset();
+        return Commands.run(List.of(args), environment, stream(out), stream(err));
     }
 
     private String stdout() {

@@ -1,10 +1,12 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.cli.doctor.AgentApi;
+import dev.rollcall.agent.cli.doctor.Diagnosis;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.tls.TlsCredentials;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.Json;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.InputStream;
@@ -12,6 +14,7 @@ import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.net.ConnectException;
 import java.net.HttpURLConnection;
+import java.net.NoRouteToHostException;
 import java.net.Proxy;
 import java.net.SocketTimeoutException;
 import java.net.URL;
@@ -27,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 
 /** HTTP client of the commands for the API of an agent. */
 final class AgentHttp {
+    /** In place of the name of a field: the response is an array. */
+    static final String ARRAY = "";
+
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(8);
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
@@ -41,7 +47,7 @@ final class AgentHttp {
     }
 
     /**
-     * The response to a lookup.
+     * The response to a request.
      *
      * @param ageSeconds time since the list was last known to be current
      */
@@ -49,34 +55,97 @@ final class AgentHttp {
         /** Agents confirm their list every 5 s. */
         private static final long WARNING_AGE_SECONDS = 15;
 
-        /** Warns if the list is old, on standard error so that the output can still be parsed. */
-        void warnIfOld(PrintWriter err) {
+        /** Warns if the list is old or incomplete, on standard error so that the output can still be parsed. */
+        void warnIfUnreliable(JsonObject list, PrintWriter err) {
             if (ageSeconds >= WARNING_AGE_SECONDS) {
                 err.println(
                         "rollcall: this list is " + ageSeconds + " s old: the agent has lost contact with the quorum");
-                err.flush();
+            }
+            if (Boolean.TRUE.equals(list.getValue("incomplete"))) {
+                err.println("rollcall: this list is incomplete: the agent lacks the memory for all instances");
             }
         }
     }
 
     /** Returns the response body of the first reachable agent. */
-    String get(String path) {
-        return lookup(path).body();
+    String get(String path, String field) {
+        return lookup(path, field).body();
     }
 
-    /** Returns the response of the first reachable agent and its age. */
-    Lookup lookup(String path) {
-        List<String> failures = new ArrayList<>();
+    /**
+     * Returns the response of the first reachable agent and its age.
+     *
+     * @param field distinguishes the response of an agent from that of another program; {@link #ARRAY} for an array
+     */
+    Lookup lookup(String path, String field) {
+        return request(path, null, field, READ_TIMEOUT);
+    }
+
+    /** Sends a request to the first agent that accepts a connection. */
+    String post(String path, String body, String field, Duration timeout) {
+        return request(path, body, field, timeout).body();
+    }
+
+    private Lookup request(String path, @Nullable String content, String field, Duration timeout) {
+        List<String> silent = new ArrayList<>();
+        List<String> problems = new ArrayList<>();
         for (Endpoint endpoint : endpoints) {
+            boolean connected = false;
             try {
-                HttpURLConnection connection = open(endpoint, path, READ_TIMEOUT);
-                String body = readResponse(endpoint, connection);
-                return new Lookup(body, connection.getHeaderFieldLong("Age", 0));
+                HttpURLConnection connection = open(endpoint, path, timeout);
+                if (content != null) {
+                    try (OutputStream out = startPost(connection, content)) {
+                        connected = true;
+                        out.write(content.getBytes(StandardCharsets.UTF_8));
+                    }
+                }
+                int status = connection.getResponseCode();
+                String body = body(connection, status);
+                if (succeeded(status) && hasField(body, field)) {
+                    return new Lookup(body, connection.getHeaderFieldLong("Age", 0));
+                }
+                // A proxy in front of an agent responds with 502 to 504.
+                String problem =
+                        status >= 502 && status <= 504 ? null : Diagnosis.whyNoAgent(api(null), endpoint, false);
+                if (problem == null) {
+                    throw new CommandException(endpoint + " returned " + status + ": " + detail(body));
+                }
+                problems.add(problem);
             } catch (IOException e) {
-                failures.add(endpoint + " (" + reason(e) + ")");
+                String problem = isSilence(e) ? null : Diagnosis.whyNoAgent(api(null), endpoint, false);
+                if (problem != null) {
+                    problems.add(problem);
+                } else if (connected) {
+                    throw new CommandException(
+                            endpoint + " did not respond (" + reason(e) + "): the request may have taken effect");
+                } else {
+                    silent.add(endpoint + " (" + reason(e) + ")");
+                }
             }
         }
-        throw unreachable(String.join(", ", failures));
+        if (!silent.isEmpty()) {
+            problems.add("no agent responds at " + String.join(", ", silent) + ": set --endpoints");
+        }
+        throw new CommandException(String.join("; ", problems));
+    }
+
+    private static boolean hasField(String body, String field) {
+        try {
+            Object json = Json.decodeValue(body);
+            return field.equals(ARRAY)
+                    ? json instanceof JsonArray
+                    : json instanceof JsonObject object && object.containsKey(field);
+        } catch (DecodeException notJson) {
+            return false;
+        }
+    }
+
+    /** Whether no program has responded, so that further requests would only take time. */
+    private static boolean isSilence(IOException e) {
+        return e instanceof ConnectException
+                || e instanceof NoRouteToHostException
+                || e instanceof UnknownHostException
+                || e instanceof SocketTimeoutException;
     }
 
     /**
@@ -100,24 +169,13 @@ final class AgentHttp {
         };
     }
 
-    /** Sends a request to the first endpoint only: the request is meant for that agent. */
-    String post(String path, String body, Duration timeout) {
-        Endpoint endpoint = endpoints.get(0);
-        byte[] content = body.getBytes(StandardCharsets.UTF_8);
-        try {
-            HttpURLConnection connection = open(endpoint, path, timeout);
-            connection.setRequestMethod("POST");
-            connection.setDoOutput(true);
-            connection.setRequestProperty("Content-Type", "application/json");
-            // Without a fixed length the JDK buffers the body and resends the request after a broken connection.
-            connection.setFixedLengthStreamingMode(content.length);
-            try (OutputStream out = connection.getOutputStream()) {
-                out.write(content);
-            }
-            return readResponse(endpoint, connection);
-        } catch (IOException e) {
-            throw unreachable(endpoint + " (" + reason(e) + ")");
-        }
+    private static OutputStream startPost(HttpURLConnection connection, String content) throws IOException {
+        connection.setRequestMethod("POST");
+        connection.setDoOutput(true);
+        connection.setRequestProperty("Content-Type", "application/json");
+        // Without a fixed length the JDK buffers the body and resends the request after a broken connection.
+        connection.setFixedLengthStreamingMode(content.getBytes(StandardCharsets.UTF_8).length);
+        return connection.getOutputStream();
     }
 
     /** java.net.http rejects host names that java.net.URI cannot parse, e.g. my_app_1. */
@@ -132,15 +190,6 @@ final class AgentHttp {
         connection.setInstanceFollowRedirects(false);
         connection.setRequestProperty("Accept", "application/json");
         return connection;
-    }
-
-    private static String readResponse(Endpoint endpoint, HttpURLConnection connection) throws IOException {
-        int status = connection.getResponseCode();
-        String body = body(connection, status);
-        if (!succeeded(status)) {
-            throw new CommandException(endpoint + " returned " + status + ": " + detail(body));
-        }
-        return body;
     }
 
     private static boolean succeeded(int status) {
@@ -167,10 +216,6 @@ final class AgentHttp {
             // Not an agent; report the first line of the body.
         }
         return body.lines().findFirst().orElse("no details");
-    }
-
-    private static CommandException unreachable(String tried) {
-        return new CommandException("no agent responds at " + tried + ": set --endpoints");
     }
 
     private static String reason(IOException e) {

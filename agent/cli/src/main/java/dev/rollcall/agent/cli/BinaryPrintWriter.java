@@ -1,24 +1,58 @@
 package dev.rollcall.agent.cli;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.net.text.PlainText;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
-/** Standard output of a command. Writes text in UTF-8 regardless of the locale, and bytes unchanged. */
+/**
+ * Output of a command, in UTF-8 regardless of the locale. Lines contain the text of users, which must not control a
+ * terminal.
+ */
 final class BinaryPrintWriter extends PrintWriter {
-    private final OutputStream stream;
+    private static final Pattern BETWEEN_BREAKS = Pattern.compile("[^\\n\\t]+");
 
-    BinaryPrintWriter(OutputStream stream) {
-        super(stream, false, StandardCharsets.UTF_8);
+    private final OutputStream stream;
+    private final boolean terminal;
+
+    BinaryPrintWriter(OutputStream stream, boolean autoFlush, boolean terminal) {
+        super(stream, autoFlush, StandardCharsets.UTF_8);
         this.stream = stream;
+        this.terminal = terminal;
     }
 
-    /** Prints the bytes and a line break. */
+    /** Whether the standard output of this process is known to be a terminal. */
+    static boolean isTerminal() {
+        try {
+            // System.console() also depends on standard input, and in some JDKs on neither.
+            return Files.readSymbolicLink(Path.of("/proc/self/fd/1")).toString().matches("/dev/(pts/|tty|console).*");
+        } catch (IOException notLinux) {
+            return false;
+        }
+    }
+
+    /** Prints a text with escapes for its control characters, except for line breaks and tabs. JSON keeps its meaning. */
+    @Override
+    public void println(String text) {
+        super.println(BETWEEN_BREAKS
+                .matcher(text)
+                .replaceAll(part -> Matcher.quoteReplacement(PlainText.escape(part.group()))));
+    }
+
+    /** Prints the bytes and a line break. They are unchanged unless the output is known to be a terminal. */
     void println(ByteString bytes) {
-        if (bytes.isValidUtf8()) {
+        if (terminal) {
             println(bytes.toStringUtf8());
+            return;
+        }
+        if (bytes.isValidUtf8()) {
+            super.println(bytes.toStringUtf8());
             return;
         }
         flush();

@@ -8,10 +8,13 @@ import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
+import dev.rollcall.agent.cli.doctor.Diagnosis;
 import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.Upstream;
 import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -19,10 +22,14 @@ import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Blocking etcd client of the commands. */
@@ -37,25 +44,36 @@ final class BlockingEtcdClient implements AutoCloseable {
 
     private static final long CLOSE_TIMEOUT_MS = 2_000;
 
+    /** UNKNOWN and UNIMPLEMENTED, which another server of HTTP/2 causes. */
+    private static final Set<Integer> OTHER_SERVER = Set.of(2, 12);
+
+    /** Reasons for which no program has responded at an endpoint. */
+    private static final Pattern SILENCE = Pattern.compile("[^;,]*(refused|timed out|no route|resolve)");
+
     private final Vertx vertx = Vertx.vertx(new VertxOptions()
             .setEventLoopPoolSize(1)
             .setFileSystemOptions(
                     new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false)));
     private final Context loop = vertx.getOrCreateContext();
     private final Upstream upstream;
+    private final List<Endpoint> endpoints;
+    private final @Nullable TlsCredentials tls;
 
     BlockingEtcdClient(List<Endpoint> endpoints, @Nullable TlsCredentials tls) {
         upstream = new Upstream(vertx, endpoints, OPTIONS.withTls(tls), new Random());
+        this.endpoints = endpoints;
+        this.tls = tls;
     }
 
     /** Sends a request to any available endpoint. */
     <T extends Message> T call(EtcdMethod method, Message request, Parser<T> parser) {
-        return await(start(upstream, method, request, parser));
+        return await(start(upstream, method, request, parser).recover(failure -> explain(failure, endpoints)));
     }
 
     /** Sends a request to one endpoint, without failover. */
     <T extends Message> Future<T> start(Endpoint endpoint, EtcdMethod method, Message request, Parser<T> parser) {
-        return start(upstream.to(endpoint), method, request, parser);
+        return start(upstream.to(endpoint), method, request, parser)
+                .recover(failure -> explain(failure, List.of(endpoint)));
     }
 
     /** Waits for a response. */
@@ -78,9 +96,66 @@ final class BlockingEtcdClient implements AutoCloseable {
     /** Opens a stream and sends its first message. The sink is called on one event loop. */
     void open(EtcdMethod method, Message first, StreamSink sink) {
         loop.runOnContext(ignored -> {
-            StreamCall call = upstream.open(method, CallContext.INTERNAL, sink);
+            StreamCall call = upstream.open(method, CallContext.INTERNAL, new ExplainingSink(sink));
             call.message(first.toByteArray());
         });
+    }
+
+    /** Passes a stream on, and explains its error. */
+    private final class ExplainingSink implements StreamSink {
+        private final StreamSink sink;
+
+        ExplainingSink(StreamSink sink) {
+            this.sink = sink;
+        }
+
+        @Override
+        public void send(byte[] message) {
+            sink.send(message);
+        }
+
+        @Override
+        public void end(@Nullable EtcdException error) {
+            if (error == null) {
+                sink.end(null);
+            } else {
+                explain(error, endpoints)
+                        .onFailure(cause -> sink.end(cause instanceof EtcdException explained ? explained : error));
+            }
+        }
+    }
+
+    /** Fails with an error that says what to do. That of the transport only says which bytes it did not expect. */
+    private <T> Future<T> explain(Throwable failure, List<Endpoint> tried) {
+        if (!(failure instanceof EtcdException error)) {
+            return Future.failedFuture(failure);
+        }
+        if (error.text().equals(EtcdError.USER_EMPTY.text())) {
+            return Future.failedFuture(new EtcdException(
+                    error.code(),
+                    error.text() + ": authentication is enabled: give the certificate of a user with --cert and --key,"
+                            + " or use etcdctl --user"));
+        }
+        List<Endpoint> doubtful = tried.stream()
+                .filter(endpoint -> mayBeOtherProgram(endpoint, error))
+                .toList();
+        return loop.executeBlocking(
+                () -> {
+                    String problems = doubtful.stream()
+                            .map(endpoint -> Diagnosis.whyNoAgent(new AgentHttp(tried, tls).api(null), endpoint, true))
+                            .filter(Objects::nonNull)
+                            .collect(Collectors.joining("; "));
+                    throw problems.isEmpty() ? error : new EtcdException(error.code(), problems);
+                },
+                false);
+    }
+
+    /** An error of a connection names its endpoint. */
+    private static boolean mayBeOtherProgram(Endpoint endpoint, EtcdException error) {
+        int at = error.text().indexOf(endpoint + ": ");
+        return at < 0
+                ? OTHER_SERVER.contains(error.code()) && !error.text().startsWith("etcdserver:")
+                : !SILENCE.matcher(error.text().substring(at)).lookingAt();
     }
 
     @Override

@@ -86,7 +86,10 @@ final class CertsCommand implements Runnable {
         @Override
         public Integer call() {
             for (String host : hosts) {
-                check(host, "[A-Za-z0-9*._-]+|[0-9a-fA-F:.]+", "a host name or IP address without a port");
+                check(
+                        host,
+                        "[A-Za-z0-9*._-]+|([0-9a-fA-F]*:){2,}[0-9a-fA-F.]*",
+                        "a host name or IP address without a port");
             }
             for (String user : users) {
                 check(user, "[A-Za-z0-9@._-]+", "a user name of letters, digits, '@', '.', '_' and '-'");

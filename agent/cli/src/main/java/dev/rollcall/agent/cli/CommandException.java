@@ -9,6 +9,8 @@ import java.nio.file.Path;
 
 /** A failed command: one line for the user and exit code 1. */
 public final class CommandException extends RuntimeException {
+    static final String NO_OUTPUT = "cannot write to standard output";
+
     private static final String PROGRAM_PREFIX = "rollcall: ";
 
     /** Removes the program name, since messages of the client library already begin with it. */

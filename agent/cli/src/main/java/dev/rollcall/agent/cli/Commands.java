@@ -1,8 +1,9 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.net.text.PlainText;
+import dev.rollcall.net.text.TextFile;
 import java.io.PrintStream;
 import java.io.PrintWriter;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
@@ -64,7 +66,8 @@ public final class Commands implements ToolProvider {
 
     @Override
     public int run(PrintStream out, PrintStream err, String... args) {
-        return run(List.of(args), System.getenv(), out, err);
+        return run(
+                List.of(args), System.getenv(), new BinaryPrintWriter(out, false, BinaryPrintWriter.isTerminal()), err);
     }
 
     @Override
@@ -74,8 +77,12 @@ public final class Commands implements ToolProvider {
 
     /** Runs a command and returns the exit code. */
     public static int run(List<String> args, Map<String, String> environment, PrintStream out, PrintStream err) {
-        PrintWriter lines = new BinaryPrintWriter(out);
-        PrintWriter errors = new PrintWriter(err, true, StandardCharsets.UTF_8);
+        return run(args, environment, new BinaryPrintWriter(out, false, false), err);
+    }
+
+    private static int run(List<String> args, Map<String, String> environment, PrintWriter lines, PrintStream err) {
+        PrintWriter errors = new BinaryPrintWriter(err, true, false);
+        Map<String, String> variables = TextFile.variables(environment);
         CommandLine commands = new CommandLine(new Commands());
         ServiceLoader.load(ExternalCommand.class).forEach(commands::addSubcommand);
         if (args.get(0).equals(BENCH) && !commands.getSubcommands().containsKey(BENCH)) {
@@ -89,8 +96,15 @@ public final class Commands implements ToolProvider {
                 .setErr(errors)
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setAbbreviatedOptionsAllowed(false)
+                .setExpandAtFiles(false)
+                // Values from the environment are literal; only the help has variables.
+                .setInterpolateVariables(false)
+                .setExecutionStrategy(parsed -> {
+                    commands.setInterpolateVariables(true);
+                    return new CommandLine.RunLast().execute(parsed);
+                })
                 .setUsageHelpAutoWidth(true)
-                .setDefaultValueProvider(arg -> fromEnvironment(arg, environment))
+                .setDefaultValueProvider(arg -> defaultValue(arg, variables))
                 .setParameterExceptionHandler((wrong, given) -> {
                     boolean command = wrong instanceof CommandLine.UnmatchedArgumentException
                             && wrong.getCommandLine() == commands;
@@ -100,12 +114,15 @@ public final class Commands implements ToolProvider {
                     return USAGE;
                 })
                 .setExecutionExceptionHandler((failure, command, result) -> {
-                    errors.println("rollcall: "
-                            + (failure instanceof CommandException expected ? expected.line() : failure.toString()));
+                    String line = failure instanceof CommandException expected ? expected.line() : failure.toString();
+                    errors.println("rollcall: " + PlainText.escape(line));
                     return 1;
                 })
                 .execute(args.toArray(String[]::new));
-        lines.flush();
+        if (lines.checkError() && exit == 0) {
+            errors.println("rollcall: " + CommandException.NO_OUTPUT);
+            return 1;
+        }
         return exit;
     }
 
@@ -119,8 +136,20 @@ public final class Commands implements ToolProvider {
         command.getSubcommands().values().forEach(Commands::addHelpOption);
     }
 
-    private static @Nullable String fromEnvironment(ArgSpec arg, Map<String, String> environment) {
-        if (!(arg instanceof OptionSpec option) || !FROM_ENVIRONMENT.contains(option.longestName())) {
+    /** Returns the value that the same option has before a subcommand, or else in the environment. */
+    private static @Nullable String defaultValue(ArgSpec arg, Map<String, String> environment) {
+        if (!(arg instanceof OptionSpec option)) {
+            return null;
+        }
+        CommandSpec parent = option.command().parent();
+        OptionSpec earlier = parent == null ? null : parent.findOption(option.longestName());
+        return earlier == null || earlier.stringValues().isEmpty()
+                ? fromEnvironment(option, environment)
+                : earlier.stringValues().get(0);
+    }
+
+    private static @Nullable String fromEnvironment(OptionSpec option, Map<String, String> environment) {
+        if (!FROM_ENVIRONMENT.contains(option.longestName())) {
             return null;
         }
         String name = option.longestName().substring(2).toUpperCase(Locale.ROOT).replace('-', '_');

@@ -4,6 +4,7 @@ import dev.rollcall.agent.cli.doctor.AgentApi;
 import dev.rollcall.agent.cli.doctor.CheckOutcome;
 import dev.rollcall.agent.cli.doctor.Diagnosis;
 import dev.rollcall.agent.cli.doctor.UpgradeGate;
+import dev.rollcall.net.text.PlainText;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.PrintWriter;
@@ -92,8 +93,8 @@ final class DoctorCommand extends RemoteCommand {
         for (CheckOutcome check : checks) {
             for (CheckOutcome.Finding finding : check.findings()) {
                 out.println();
-                out.println(Table.plain(check.name() + ": " + finding.problem()));
-                out.println(Table.plain("  -> " + finding.action()));
+                out.println(PlainText.escape(check.name() + ": " + finding.problem()));
+                out.println(PlainText.escape("  -> " + finding.action()));
             }
         }
         out.println();

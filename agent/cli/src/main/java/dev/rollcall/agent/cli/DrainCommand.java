@@ -47,7 +47,11 @@ final class DrainCommand extends RemoteCommand {
             request.put("undo", true);
         }
         String body = new AgentHttp(endpoints, tls())
-                .post("/v1/agent/drain" + (wait ? "?wait=true" : ""), request.encode(), wait ? WAIT_TIMEOUT : TIMEOUT);
+                .post(
+                        "/v1/agent/drain" + (wait ? "?wait=true" : ""),
+                        request.encode(),
+                        "services",
+                        wait ? WAIT_TIMEOUT : TIMEOUT);
         if (json()) {
             out().println(body);
             return 0;

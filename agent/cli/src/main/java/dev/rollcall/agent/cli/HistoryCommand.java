@@ -88,7 +88,7 @@ final class HistoryCommand extends RemoteCommand {
         String before = "";
         while (true) {
             String page = "limit=" + Math.min(PAGE, limit - events.size());
-            JsonObject response = new JsonObject(http.get(path + parameter("before", before) + page));
+            JsonObject response = new JsonObject(http.get(path + parameter("before", before) + page, "events"));
             JsonResponse.list(response, "events").forEach(events::add);
             Object next = response.getValue("next");
             if (next == null || events.size() >= limit) {

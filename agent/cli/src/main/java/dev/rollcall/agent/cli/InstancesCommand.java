@@ -1,7 +1,8 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.agent.cli.doctor.StatusReason;
 import dev.rollcall.net.Authority;
-import io.vertx.core.json.DecodeException;
+import dev.rollcall.net.text.PlainText;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URLEncoder;
@@ -15,15 +16,15 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /**
- * Lists the instances of a service. Only the agent that runs a health check knows its result, so the command shows check
- * results for instances of the queried agent and names the agent of the others.
+ * Lists the instances of a service. Records have the names of failing checks and a reason; the queried agent also has the
+ * output of its own checks.
  */
 @Command(
         name = "instances",
         description = {
             "Lists the instances of a service, or of all services that match a filter, in any status. Exit code 1 if"
                     + " there are none.",
-            "Only the agent that runs a health check knows why it fails: select that agent with --endpoints."
+            "Failing checks are listed with the reason. For their whole output, select their agent with --endpoints."
         },
         footer = {
             "",
@@ -46,9 +47,9 @@ final class InstancesCommand extends RemoteCommand {
         String path = service.isEmpty()
                 ? "/v1/instances"
                 : "/v1/services/" + URLEncoder.encode(service, StandardCharsets.UTF_8) + "?all=true";
-        AgentHttp.Lookup lookup = http.lookup(filter.addTo(path));
-        lookup.warnIfOld(err());
+        AgentHttp.Lookup lookup = http.lookup(filter.addTo(path), "instances");
         JsonObject body = new JsonObject(lookup.body());
+        lookup.warnIfUnreliable(body, err());
         List<JsonObject> instances = JsonResponse.list(body, "instances");
         if (!instances.isEmpty()) {
             addChecks(instances, http);
@@ -69,16 +70,24 @@ final class InstancesCommand extends RemoteCommand {
     private void addChecks(List<JsonObject> instances, AgentHttp http) {
         JsonObject agent;
         try {
-            agent = new JsonObject(http.get("/v1/agent"));
-        } catch (CommandException | DecodeException unknown) {
+            agent = new JsonObject(http.get("/v1/agent", "services"));
+        } catch (CommandException unknown) {
             return; // The list is complete without check results.
         }
         for (JsonObject local : JsonResponse.list(agent, "services")) {
             for (JsonObject instance : instances) {
                 if (sameRecord(instance, local) && local.getValue("checks") instanceof JsonArray checks) {
+                    addNames(JsonResponse.list(instance, "checks"), JsonResponse.list(checks));
                     instance.put("checks", checks);
                 }
             }
+        }
+    }
+
+    /** The record has the names of the checks, in the same order. */
+    private static void addNames(List<JsonObject> ofRecord, List<JsonObject> ofAgent) {
+        for (int i = 0; i < ofAgent.size() && ofRecord.size() == ofAgent.size(); i++) {
+            ofAgent.get(i).put("name", text(ofRecord.get(i), "name"));
         }
     }
 
@@ -121,28 +130,37 @@ final class InstancesCommand extends RemoteCommand {
         instances.forEach(this::printChecks);
     }
 
-    /** Prints one line for each check that fails or cannot run, or the name of the agent that runs the checks. */
+    /** Prints the checks that fail or cannot run, or the name of the agent that knows them. */
     private void printChecks(JsonObject instance) {
         String id = text(instance, "id");
-        String status = text(instance, "status");
-        if (instance.getValue("checks") == null
-                && !agentOf(instance).isEmpty()
-                && (status.equals("starting") || status.equals("critical"))) {
-            line(id + ": agent " + agentOf(instance)
-                    + " runs the checks: query that agent with --endpoints for the reason");
+        List<JsonObject> checks = JsonResponse.list(instance, "checks");
+        if (checks.stream().noneMatch(check -> check.containsKey("target"))) {
+            String reason = StatusReason.of(instance);
+            String status = text(instance, "status");
+            if (!reason.isEmpty()) {
+                line(id + ": " + reason);
+            } else if (!agentOf(instance).isEmpty() && (status.equals("starting") || status.equals("critical"))) {
+                line(id + ": agent " + agentOf(instance)
+                        + " runs the checks: query that agent with --endpoints for the reason");
+            }
+            return;
         }
-        for (JsonObject check : JsonResponse.list(instance, "checks")) {
+        for (JsonObject check : checks) {
+            String name = text(check, "name");
+            String target = text(check, "target");
+            String subject =
+                    id + ": check " + (name.isEmpty() || name.equals(target) ? target : name + " (" + target + ")");
             String problem = text(check, "problem");
+            String output = text(check, "output").strip();
             if (!problem.isEmpty()) {
-                line(id + ": check " + text(check, "target") + " cannot be run by the agent: " + problem);
+                line(subject + " cannot be run by the agent: " + problem);
             } else if (!text(check, "status").equals("passing")) {
-                line(id + ": check " + text(check, "target") + " is " + text(check, "status") + ": "
-                        + text(check, "output"));
+                line(subject + " is " + text(check, "status") + (output.isEmpty() ? "" : ": " + output));
             }
         }
     }
 
     private void line(String text) {
-        out().println(Table.plain(text));
+        out().println(PlainText.escape(text));
     }
 }

@@ -50,6 +50,8 @@ final class KvCommand {
 
         @Override
         public Integer call() {
+            requireNotNegative("--rev", revision);
+            requireNotNegative("--limit", limit);
             RangeRequest request = RangeRequest.newBuilder()
                     .setKey(range.first())
                     .setRangeEnd(range.end())

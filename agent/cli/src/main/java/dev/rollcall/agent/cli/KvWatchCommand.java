@@ -35,6 +35,8 @@ final class KvWatchCommand extends RemoteCommand {
 
     @Override
     public Integer call() {
+        requireNotNegative("--rev", revision);
+        requireNotNegative("--count", count);
         WatchRequest request = WatchRequest.newBuilder()
                 .setCreateRequest(WatchCreateRequest.newBuilder()
                         .setKey(range.first())
@@ -71,8 +73,9 @@ final class KvWatchCommand extends RemoteCommand {
                     shown++;
                 }
             }
-            out().flush();
-            if (response.getCanceled()) {
+            if (out().checkError()) {
+                done.tryFail(new CommandException(CommandException.NO_OUTPUT));
+            } else if (response.getCanceled()) {
                 done.tryFail(new CommandException(reason(response)));
             } else if (count > 0 && shown >= count) {
                 done.tryComplete();

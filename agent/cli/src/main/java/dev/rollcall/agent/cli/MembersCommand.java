@@ -1,5 +1,6 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.net.text.PlainText;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
@@ -12,7 +13,7 @@ import picocli.CommandLine.Command;
 final class MembersCommand extends RemoteCommand {
     @Override
     public Integer call() {
-        String body = new AgentHttp(endpoints(), tls()).get("/v1/members");
+        String body = new AgentHttp(endpoints(), tls()).get("/v1/members", AgentHttp.ARRAY);
         if (json()) {
             out().println(body);
             return 0;
@@ -34,7 +35,7 @@ final class MembersCommand extends RemoteCommand {
         for (JsonObject member : members) {
             String change = member.getString("plannedChange", "");
             if (!change.isEmpty()) {
-                out().println("\nAutopilot: " + change);
+                out().println("\nAutopilot: " + PlainText.escape(change));
             }
         }
         return 0;

@@ -80,6 +80,12 @@ public abstract class RemoteCommand implements Callable<Integer> {
         return spec.name();
     }
 
+    final void requireNotNegative(String option, long value) {
+        if (value < 0) {
+            throw usage(option + " must not be negative");
+        }
+    }
+
     /** Creates a usage error. */
     protected final CommandLine.ParameterException usage(String message) {
         return new CommandLine.ParameterException(spec.commandLine(), message);

@@ -1,13 +1,16 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.net.text.PlainText;
 import io.vertx.core.json.JsonObject;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
 
 @Command(
         name = "services",
@@ -20,14 +23,15 @@ final class ServicesCommand extends RemoteCommand {
 
     @Override
     public Integer call() {
-        AgentHttp.Lookup lookup = new AgentHttp(endpoints(), tls()).lookup(filter.addTo("/v1/services"));
-        lookup.warnIfOld(err());
+        AgentHttp.Lookup lookup = new AgentHttp(endpoints(), tls()).lookup(filter.addTo("/v1/services"), "services");
         String body = lookup.body();
+        JsonObject list = new JsonObject(body);
+        lookup.warnIfUnreliable(list, err());
         if (json()) {
             out().println(body);
             return 0;
         }
-        List<JsonObject> services = JsonResponse.list(new JsonObject(body), "services");
+        List<JsonObject> services = JsonResponse.list(list, "services");
         Table table = new Table("SERVICE", "ENDPOINTS", "INSTANCES", "SUSPECTS");
         for (JsonObject service : services) {
             table.row(
@@ -40,12 +44,24 @@ final class ServicesCommand extends RemoteCommand {
         services.stream()
                 .filter(service -> service.getValue("suspects") != null)
                 .forEach(this::explain);
+        out().flush();
+        services.forEach(this::warnIfFailing);
         return 0;
+    }
+
+    private void warnIfFailing(JsonObject service) {
+        if (service.getValue("statuses") instanceof JsonObject statuses
+                && statuses.getValue("critical") instanceof Integer failing
+                && failing > 0) {
+            String name = service.getString("name");
+            err().println("rollcall: " + name + " has " + failing + " failing "
+                    + (failing == 1 ? "instance" : "instances") + ": see rollcall instances " + name);
+        }
     }
 
     private void explain(JsonObject service) {
         String name = service.getString("name");
-        out().println(Table.plain(name + " is PROTECTED: " + service.getValue("suspects")
+        out().println(PlainText.escape(name + " is PROTECTED: " + service.getValue("suspects")
                 + " endpoints lost their registration together and are kept for up to 10 minutes;"
                 + " if they are gone: rollcall services confirm " + name));
     }
@@ -63,14 +79,20 @@ final class ServicesCommand extends RemoteCommand {
         @Parameters(index = "0", paramLabel = "SERVICE", description = "name of the service")
         private String service = "";
 
+        @ParentCommand
+        private @Nullable ServicesCommand parent;
+
         @Override
         public Integer call() {
+            if (parent != null && parent.filter.isGiven()) {
+                throw usage("confirm takes no --filter: it removes all suspects of the service");
+            }
             String path = "/v1/services/" + URLEncoder.encode(service, StandardCharsets.UTF_8) + "/confirm";
-            String body = new AgentHttp(endpoints(), tls()).post(path, "", TIMEOUT);
+            String body = new AgentHttp(endpoints(), tls()).post(path, "", "removed", TIMEOUT);
             out().println(
                             json()
                                     ? body
-                                    : Table.plain(service + ": " + new JsonObject(body).getValue("removed")
+                                    : PlainText.escape(service + ": " + new JsonObject(body).getValue("removed")
                                             + " suspect instances removed"));
             return 0;
         }

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.net.text.PlainText;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +26,7 @@ public final class Table {
             throw new IllegalArgumentException(cells.length + " cells for " + row.length + " headings");
         }
         for (int i = 0; i < row.length; i++) {
-            String text = cells[i] == null ? "" : plain(String.valueOf(cells[i]));
+            String text = cells[i] == null ? "" : PlainText.escape(String.valueOf(cells[i]));
             row[i] = text.isEmpty() ? "-" : text;
         }
         rows.add(row);
@@ -47,10 +48,5 @@ public final class Table {
             }
             out.println(line.toString().stripTrailing());
         }
-    }
-
-    /** Replaces control characters: names come from clients and must not control the terminal. */
-    static String plain(String text) {
-        return text.replaceAll("\\p{Cntrl}", "?");
     }
 }

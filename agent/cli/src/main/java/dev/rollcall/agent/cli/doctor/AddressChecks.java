@@ -99,7 +99,7 @@ final class AddressChecks {
     }
 
     private static List<Finding> ports(ClusterReport report, ListedMember member) {
-        double connected = connectedToLeader(report, member);
+        double connected = report.connectedToLeader(member);
         Map<String, String> clients = failures(report, member.clientUrls());
         Map<String, String> peers = failures(report, member.peerUrls());
         if (clients.size() + peers.size() == member.urls().size() && !member.responds() && connected != 1) {
@@ -167,15 +167,6 @@ final class AddressChecks {
             }
         }
         return failures;
-    }
-
-    /** Returns 1 if the leader is connected to a member, 0 if it is not, and NaN if that is unknown. */
-    private static double connectedToLeader(ClusterReport report, ListedMember member) {
-        AgentReport leader = report.leader().map(report::report).orElse(null);
-        if (leader == null || member.leader()) {
-            return member.leader() ? 1 : Double.NaN;
-        }
-        return leader.metrics().byLabel("etcd_network_active_peers", "Remote").getOrDefault(member.id(), Double.NaN);
     }
 
     private static @Nullable String otherMember(ClusterReport report, ListedMember member, String url) {

@@ -11,7 +11,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /** Checks of single agents and of their machines. */
 final class AgentChecks {
@@ -29,15 +28,20 @@ final class AgentChecks {
                 .flatMap(member -> member.clientUrls().stream())
                 .collect(Collectors.toSet());
         for (Endpoint endpoint : report.given()) {
-            String failure = failure(report, endpoint);
+            AgentReport agent = report.reports().get(endpoint);
             // Otherwise reported with the ports of the member.
-            if (failure != null && !ofMembers.contains(AgentReport.url(endpoint))) {
-                findings.add(new Finding(
-                        endpoint + " does not respond: " + failure,
-                        failure.startsWith("TLS")
-                                ? "give the certificates with --cacert, --cert and --key"
-                                : "start the agent there, or name running agents with --endpoints"));
+            if (agent != null && !agent.responds() && !ofMembers.contains(AgentReport.url(endpoint))) {
+                findings.add(noAgent(endpoint.toString(), agent));
             }
+        }
+        List<String> down = report.members().stream()
+                .filter(member -> member.started() && report.isDown(member))
+                .map(ListedMember::label)
+                .toList();
+        if (!down.isEmpty()) {
+            findings.add(new Finding(
+                    Diagnosis.names(down.stream()) + (down.size() == 1 ? " does" : " do") + " not respond",
+                    "follow the advice of the check 'ports'"));
         }
         findings.addAll(withoutMembers(report));
         boolean leader = report.leader().isPresent();
@@ -64,19 +68,29 @@ final class AgentChecks {
                             name + " is not connected to a member of its cluster",
                             "start the voters, or correct its --join; its log says what it tried"));
                 } else {
-                    findings.add(new Finding(
-                            name + " is not an agent of Rollcall"
-                                    + (agent.version().isEmpty() ? "" : ", but " + agent.version()),
-                            "name agents with --endpoints"));
+                    findings.add(noAgent(name, agent));
                 }
             });
         }
         return findings;
     }
 
-    private static @Nullable String failure(ClusterReport report, Endpoint endpoint) {
-        AgentReport agent = report.reports().get(endpoint);
-        return agent == null ? null : agent.failure();
+    /** Describes an endpoint that does not respond, or at which another program does. */
+    static Finding noAgent(String name, AgentReport report) {
+        String failure = report.failure();
+        if (failure == null) {
+            return new Finding(
+                    name + " is not an agent of Rollcall"
+                            + (report.version().isEmpty() ? "" : ", but " + report.version()),
+                    "name agents with --endpoints");
+        }
+        String action = "start the agent there, or name running agents with --endpoints";
+        if (failure.startsWith("TLS")) {
+            action = "give the certificates with --cacert, --cert and --key";
+        } else if (failure.equals(AgentReport.CLOSES)) {
+            action = "name the client port of an agent with --endpoints, not its peer port";
+        }
+        return new Finding(name + " does not respond: " + failure, action);
     }
 
     private static String adviceForUnready(String reason) {

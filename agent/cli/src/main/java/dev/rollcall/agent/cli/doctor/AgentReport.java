@@ -20,6 +20,9 @@ record AgentReport(
         @Nullable ClockOffset clock) {
     static final String ETCD = "etcd ";
 
+    /** The failure of a port that does not speak HTTP. */
+    static final String CLOSES = "it closes the connection";
+
     static AgentReport unreachable(String reason) {
         return new AgentReport(reason, null, "", MetricSamples.NONE, null);
     }

@@ -70,6 +70,24 @@ record ClusterReport(
         return agents().get(member.label());
     }
 
+    /**
+     * Whether a member responds neither to this machine nor to the agent that lists it. If only its client ports are out of
+     * reach, the connection of the leader shows that it runs; a member that hangs keeps its ports open.
+     */
+    boolean isDown(ListedMember member) {
+        boolean open = member.clientUrls().stream().map(ports::get).anyMatch(port -> port != null && port.open());
+        return !member.responds() && report(member) == null && (open || connectedToLeader(member) != 1);
+    }
+
+    /** Returns 1 if the leader is connected to a member, 0 if it is not, and NaN if that is unknown. */
+    double connectedToLeader(ListedMember member) {
+        AgentReport leader = leader().map(this::report).orElse(null);
+        if (leader == null || member.leader()) {
+            return member.leader() ? 1 : Double.NaN;
+        }
+        return leader.metrics().byLabel("etcd_network_active_peers", "Remote").getOrDefault(member.id(), Double.NaN);
+    }
+
     Optional<ListedMember> leader() {
         return members.stream().filter(ListedMember::leader).findFirst();
     }

@@ -26,6 +26,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Requests from agents what the checks need. The requests run in parallel, because some may time out. */
 final class Collector {
+    /** Field of a service with its critical instances, and then those that are starting. */
+    static final String UNHEALTHY = "unhealthy";
+
+    private static final int EXPLAINED_SERVICES = 20;
+
     private static final Comparator<List<ListedMember>> MOST_INFORMATIVE = Comparator.comparing(
                     (List<ListedMember> list) -> list.stream().anyMatch(ListedMember::leader))
             .thenComparing(list -> list.stream().filter(ListedMember::responds).count())
@@ -79,7 +84,7 @@ final class Collector {
         }
         CompletableFuture<Map<Endpoint, AgentReport>> reports =
                 run(() -> forEach(agents, agent -> report(agent, leader)));
-        CompletableFuture<List<JsonObject>> services = run(() -> list(endpoints, "/v1/services", "services"));
+        CompletableFuture<List<JsonObject>> services = run(() -> services(endpoints));
         CompletableFuture<List<JsonObject>> events = run(() -> history(endpoints));
         Map<Endpoint, PortState> states = forEach(new LinkedHashSet<>(urls.values()), PortState::of);
         Map<String, PortState> ports = new LinkedHashMap<>();
@@ -135,9 +140,27 @@ final class Collector {
         } catch (IOException e) {
             failures.put(endpoint, e);
             return List.of();
-        } catch (DecodeException e) {
+        } catch (DecodeException otherProgram) {
             return List.of();
         }
+    }
+
+    /** The services. The first ones with instances that get no traffic also have those, as {@link #UNHEALTHY}. */
+    private List<JsonObject> services(List<Endpoint> endpoints) {
+        List<JsonObject> services = list(endpoints, "/v1/services", "services");
+        services.stream()
+                .filter(service -> ServiceChecks.lacksEndpoints(service) || ServiceChecks.failing(service) > 0)
+                .limit(EXPLAINED_SERVICES)
+                .forEach(service -> service.put(
+                        UNHEALTHY,
+                        new JsonArray(
+                                list(endpoints, "/v1/services/" + service.getString("name") + "?all=true", "instances")
+                                        .stream()
+                                        .filter(instance -> List.of("critical", "starting")
+                                                .contains(instance.getString("status", "")))
+                                        .sorted(Comparator.comparing(instance -> instance.getString("status")))
+                                        .toList())));
+        return services;
     }
 
     /** Events of the last hour, newest first. */
@@ -204,18 +227,34 @@ final class Collector {
                     samples,
                     clock);
         } catch (IOException e) {
-            boolean tls = !endpoint.tls()
-                    && PortState.of(new Endpoint(endpoint.host(), endpoint.port(), true))
-                                    .certificate()
-                            != null;
-            if (tls) {
-                return AgentReport.unreachable("it uses TLS: write https://" + endpoint.authority());
-            }
-            String reason = String.valueOf(e.getMessage());
-            // With TLS 1.3 a server refuses a missing client certificate after the handshake.
-            return AgentReport.unreachable(
-                    endpoint.tls() && CLOSED.contains(reason) ? "TLS: the agent closed the connection" : reason);
+            return unreachable(endpoint, e);
         }
+    }
+
+    /** Returns a report with only the version of the program at an endpoint, or the failure. */
+    static AgentReport identify(AgentApi api, Endpoint endpoint) {
+        try {
+            String version = Builds.name(api.get(endpoint, "/version"), MetricSamples.NONE);
+            return new AgentReport(null, null, version, MetricSamples.NONE, null);
+        } catch (IOException e) {
+            return unreachable(endpoint, e);
+        }
+    }
+
+    private static AgentReport unreachable(Endpoint endpoint, IOException failure) {
+        boolean tls = !endpoint.tls()
+                && PortState.of(new Endpoint(endpoint.host(), endpoint.port(), true))
+                                .certificate()
+                        != null;
+        if (tls) {
+            return AgentReport.unreachable("it uses TLS: write https://" + endpoint.authority());
+        }
+        String reason = String.valueOf(failure.getMessage());
+        if (!CLOSED.contains(reason)) {
+            return AgentReport.unreachable(reason);
+        }
+        // With TLS 1.3 a server refuses a missing client certificate after the handshake.
+        return AgentReport.unreachable(endpoint.tls() ? "TLS: the agent closed the connection" : AgentReport.CLOSES);
     }
 
     /**

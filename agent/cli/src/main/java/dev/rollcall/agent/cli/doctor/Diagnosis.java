@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Results of the checks that {@code rollcall doctor} runs on a cluster.
@@ -34,9 +35,24 @@ public record Diagnosis(List<CheckOutcome> checks, Set<Endpoint> agents) {
         return new Diagnosis(checks(report), report.distinctAgents());
     }
 
+    /**
+     * Returns what the check {@code agents} says of an endpoint at which no agent responds; null if one does.
+     *
+     * @param etcd whether a server of etcd counts as an agent
+     */
+    public static @Nullable String whyNoAgent(AgentApi api, Endpoint endpoint, boolean etcd) {
+        AgentReport report = Collector.identify(api, endpoint);
+        if (report.isRollcall() || (etcd && !report.version().isEmpty())) {
+            return null;
+        }
+        CheckOutcome.Finding finding = AgentChecks.noAgent(endpoint.toString(), report);
+        return finding.problem() + ": " + finding.action();
+    }
+
     static List<CheckOutcome> checks(ClusterReport report) {
         CheckOutcome agents = AgentChecks.agents(report);
-        return report.agents().isEmpty()
+        return (report.members().isEmpty() && report.agents().values().stream().noneMatch(AgentReport::isRollcall))
+                        || report.agents().isEmpty()
                 ? List.of(agents)
                 : Stream.concat(Stream.of(agents), CHECKS.stream().map(check -> check.apply(report)))
                         .toList();

@@ -35,7 +35,11 @@ record ListedMember(
     record StoreSize(long bytes, long inUseBytes, long quotaBytes) {}
 
     static List<ListedMember> parse(String list) {
-        return objects(new JsonArray(list)).map(ListedMember::of).toList();
+        // Another program may respond with an array too.
+        return objects(new JsonArray(list))
+                .filter(member -> member.containsKey("role") && member.containsKey("peerUrls"))
+                .map(ListedMember::of)
+                .toList();
     }
 
     private static ListedMember of(JsonObject member) {

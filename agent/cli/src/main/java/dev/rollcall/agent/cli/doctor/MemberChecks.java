@@ -32,10 +32,8 @@ final class MemberChecks {
         if (report.leader().isPresent()) {
             return CheckOutcome.of("leader", report.leader().get().label(), List.of());
         }
-        List<String> missing = voters.stream()
-                .filter(voter -> !voter.responds() && report.report(voter) == null)
-                .map(ListedMember::label)
-                .toList();
+        List<String> missing =
+                voters.stream().filter(report::isDown).map(ListedMember::label).toList();
         int running = voters.size() - missing.size();
         int quorum = voters.size() / 2 + 1;
         return CheckOutcome.of(
@@ -61,14 +59,36 @@ final class MemberChecks {
         }
         long voters = report.members().stream().filter(ListedMember::voter).count();
         long learners = report.members().size() - voters;
+        List<Finding> findings = new ArrayList<>();
+        List<String> down = report.members().stream()
+                .filter(member -> member.voter() && report.isDown(member))
+                .map(ListedMember::label)
+                .toList();
+        if (!down.isEmpty()) {
+            long running = voters - down.size();
+            findings.add(new Finding(
+                    running + " of " + voters + (running == 1 ? " voters responds: " : " voters respond: ")
+                            + margin(running - voters / 2),
+                    "bring back or replace " + Diagnosis.names(down.stream())
+                            + ", and stop no other voter until then"));
+        }
+        if (voters % 2 == 0) {
+            findings.add(new Finding(
+                    voters + " voters tolerate no more failures than " + (voters - 1),
+                    "add one with 'rollcall member add', or remove one with 'rollcall member remove'"));
+        }
         return CheckOutcome.of(
                 "voters",
                 voters + (learners == 0 ? "" : ", and " + learners + (learners == 1 ? " learner" : " learners")),
-                voters % 2 == 1
-                        ? List.of()
-                        : List.of(new Finding(
-                                voters + " voters tolerate no more failures than " + (voters - 1),
-                                "add one with 'rollcall member add', or remove one with 'rollcall member remove'")));
+                findings);
+    }
+
+    /** @param failures number of further failures that cost the quorum */
+    private static String margin(long failures) {
+        if (failures < 1) {
+            return "that is no quorum";
+        }
+        return failures == 1 ? "one more failure stops the cluster" : failures + " more failures stop the cluster";
     }
 
     /** Members that have applied the same entries must have the same data. */

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.cli.doctor;
 
 import dev.rollcall.agent.cli.doctor.CheckOutcome.Finding;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -27,15 +28,58 @@ final class ServiceChecks {
                                 + " stay in the lists as suspect, for up to 10 minutes",
                         "check the network and the machines of their agents; if they are really gone: 'rollcall services"
                                 + " confirm " + name + "'"));
-            } else if (number(service, "endpoints") == 0 && number(service, "instances") > 0) {
+            } else if (lacksEndpoints(service)) {
                 findings.add(new Finding(
-                        name + " has no endpoint: none of its " + number(service, "instances")
-                                + " instances is healthy",
+                        name + " has no endpoint: none of its " + number(service, "instances") + " instances is healthy"
+                                + example(service, "; "),
                         "see the failed checks with 'rollcall instances " + name + "'"));
             }
         }
+        report.agents().forEach((name, agent) -> {
+            double omitted = agent.metrics().value("rollcall_table_omitted_instances");
+            if (omitted > 0) {
+                findings.add(new Finding(
+                        name + " leaves " + (long) omitted + " instances out of its lists",
+                        "give it more memory (-Xmx), or deregister instances or shorten their tags and metadata"));
+            }
+        });
         int services = report.services().size();
-        return CheckOutcome.of("services", services + (services == 1 ? " service" : " services"), findings);
+        return CheckOutcome.of(
+                "services", services + (services == 1 ? " service" : " services") + failures(report), findings);
+    }
+
+    /** Failing instances need no action while their services have endpoints. */
+    private static String failures(ClusterReport report) {
+        List<JsonObject> services = report.services().stream()
+                .filter(service -> failing(service) > 0)
+                .toList();
+        long instances = services.stream().mapToLong(ServiceChecks::failing).sum();
+        if (instances == 0) {
+            return "";
+        }
+        return instances == 1
+                ? "; 1 instance fails" + example(services.get(0), ": ")
+                : "; " + instances + " instances fail" + example(services.get(0), ", such as ");
+    }
+
+    /** Names an unhealthy instance of a service and its reason, after a separator; empty if none is known. */
+    private static String example(JsonObject service, String separator) {
+        return ListedMember.objects(service.getJsonArray(Collector.UNHEALTHY, new JsonArray()))
+                .findFirst()
+                .map(instance -> {
+                    String reason = StatusReason.of(instance);
+                    return separator + instance.getValue("id") + " of " + service.getValue("name") + ", "
+                            + (reason.isEmpty() ? instance.getValue("status") : reason);
+                })
+                .orElse("");
+    }
+
+    static boolean lacksEndpoints(JsonObject service) {
+        return number(service, "endpoints") == 0 && number(service, "instances") > 0;
+    }
+
+    static long failing(JsonObject service) {
+        return service.getValue("statuses") instanceof JsonObject statuses ? number(statuses, "critical") : 0;
     }
 
     private static long number(JsonObject object, String key) {

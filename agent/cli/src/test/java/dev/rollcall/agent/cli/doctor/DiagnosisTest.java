@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Examines reports of a healthy cluster of three, in which one thing is wrong. */
 class DiagnosisTest {
     private static final Instant NOW = Instant.parse("2026-12-21T03:00:00Z");
+    private static final Endpoint NOWHERE = new Endpoint("127.0.0.1", 1);
     private static final PortState OPEN = new PortState(null, true, null);
 
     private final JsonArray members = new JsonArray();
@@ -203,17 +204,29 @@ class DiagnosisTest {
         ports.put(clientUrl(3), closed);
         ports.put(peerUrl(3), closed);
         metricsOf(1).put("etcd_network_active_peers{Local=\"a1\",Remote=\"a3\"}", "0");
+        List<String> problems = problems();
+        assertEquals(3, problems.size(), problems::toString);
+        assertContains("agents: n3 does not respond ->", problems.get(0));
         assertContains(
-                "n3 is down: http://10.0.0.3:2379 (connection refused) and http://10.0.0.3:2380 (connection refused) ->"
-                        + " start its agent",
-                onlyProblem("ports"));
+                "ports: n3 is down: http://10.0.0.3:2379 (connection refused) and http://10.0.0.3:2380 (connection"
+                        + " refused) -> start its agent",
+                problems.get(1));
+        assertContains("voters: 2 of 3 voters respond: one more failure stops the cluster -> ", problems.get(2));
+        addMember(4);
+        addMember(5);
+        assertContains(
+                "voters: 4 of 5 voters respond: 2 more failures stop the cluster -> ",
+                problems().get(2));
     }
 
     @Test
     void hangingMember() {
         member(3).putNull("term");
         failures.put(3, "timed out");
-        assertContains("n3 does not respond to clients at http://10.0.0.3:2379: timed out", onlyProblem("ports"));
+        assertContains(
+                "ports: n3 does not respond to clients at http://10.0.0.3:2379: timed out",
+                problems().get(1));
+        assertContains("one more failure stops the cluster", problems().get(2));
     }
 
     /** A firewall between operators and members is no problem if the leader is connected to the peer port. */
@@ -273,7 +286,10 @@ class DiagnosisTest {
         }
         assertContains(
                 "writes and registrations wait: 1 of 3 voters run, 2 are needed -> start n2 and n3; only if",
-                problems().get(0));
+                problems().get(1));
+        assertContains(
+                "1 of 3 voters responds: that is no quorum",
+                check("voters").findings().get(0).problem());
     }
 
     @Test
@@ -498,6 +514,43 @@ class DiagnosisTest {
                 onlyProblem("services"));
         services.get(1).put("endpoints", 2).put("suspects", 2);
         assertContains("orders lost most of its instances at once: 2 stay", onlyProblem("services"));
+    }
+
+    @Test
+    void saysNothingOfServicesOfAnotherProgram() {
+        AgentApi other = (endpoint, path) -> new AgentApi.Response(200, "[{\"id\":7}]", 0);
+        List<CheckOutcome> checks = Diagnosis.of(other, List.of(NOWHERE)).checks();
+        assertEquals(1, checks.size());
+        assertEquals(
+                NOWHERE + " is not an agent of Rollcall",
+                checks.get(0).findings().get(0).problem());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, '1 service; 1 instance fails: '", "0, 'none of its 2 instances is healthy; '"})
+    void namesCheckThatNeverPassed(int endpoints, String beginning) {
+        Map<String, String> responses = Map.of(
+                "/version",
+                "{\"rollcall\":\"0.2.0\"}",
+                "/v1/services",
+                """
+                {"services":[{"name":"orders","endpoints":%d,"instances":2,"statuses":{"critical":1}}]}
+                """.formatted(endpoints),
+                "/v1/services/orders?all=true",
+                """
+                {"instances":[{"id":"o-0","status":"draining"},{"id":"o-1","status":"critical","reason":"refused",
+                "checks":[{"name":"db","status":"critical"},{"name":"b","status":"passing"}]}]}
+                """);
+        AgentApi agent = (endpoint, path) -> new AgentApi.Response(200, responses.getOrDefault(path, ""), 0);
+        assertContains(
+                beginning + "o-1 of orders, check db is critical: refused",
+                Diagnosis.of(agent, List.of(NOWHERE)).checks().toString());
+    }
+
+    @Test
+    void recordsThatAgentLeavesOut() {
+        metricsOf(2).put("rollcall_table_omitted_instances", "7");
+        assertContains("n2 leaves 7 instances out of its lists -> give it more memory", onlyProblem("services"));
     }
 
     @Test
