@@ -6,6 +6,8 @@ import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.kv.query.RangePages;
+import dev.rollcall.agent.store.ContextLoop;
+import dev.rollcall.net.store.LeaseKeeper;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.Subscription;
@@ -21,6 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,11 +37,12 @@ final class AgentSessions {
 
     private static final int UNIT_BYTES = 512;
     private static final Logger LOG = LoggerFactory.getLogger(AgentSessions.class);
-    private static final long RENEWAL_MS = Sessions.AGENT_TTL_SECONDS * 1_000 / 4;
-    /** Renewals in which a restarted agent can register the checks of its sessions again. */
-    private static final int GRACE_RENEWALS = 2;
+    private static final long REVIEW_MS = 7_500;
+    /** Reviews in which a restarted agent can register the checks of its sessions again. */
+    private static final int GRACE_REVIEWS = 2;
 
     private final Vertx vertx;
+    private final ContextLoop loop;
     private final EtcdClient client;
     private final EndpointTable table;
     private final String node;
@@ -51,10 +55,11 @@ final class AgentSessions {
     /** @param node name of this agent */
     AgentSessions(Vertx vertx, EtcdClient client, EndpointTable table, String node) {
         this.vertx = vertx;
+        this.loop = new ContextLoop(vertx.getOrCreateContext());
         this.client = client;
         this.table = table;
         this.node = node;
-        this.timer = vertx.setPeriodic(1, RENEWAL_MS, tick -> renewAll());
+        this.timer = vertx.setPeriodic(1, REVIEW_MS, tick -> review());
     }
 
     /** Whether this agent has to renew a session or to observe its checks. */
@@ -112,18 +117,18 @@ final class AgentSessions {
     /** Adds a session that another agent or an earlier run has created, if it needs this agent and the limit allows it. */
     void adopt(Session session) {
         if (units.get() + units(session) <= MAX_SESSIONS) {
-            track(session, GRACE_RENEWALS);
+            track(session, GRACE_REVIEWS);
         }
     }
 
-    private void track(Session session, int graceRenewals) {
+    private void track(Session session, int graceReviews) {
         if (!isNeededBy(session)) {
             return;
         }
-        Tracked tracked = new Tracked(session, graceRenewals);
+        Tracked tracked = new Tracked(session, graceReviews);
         if (sessions.putIfAbsent(session.id(), tracked) == null) {
             units.addAndGet(units(session));
-            tracked.observe();
+            tracked.start();
         }
     }
 
@@ -135,15 +140,12 @@ final class AgentSessions {
         }
     }
 
-    /** Runs periodically. */
-    void renewAll() {
-        sessions.values().forEach(Tracked::renew);
+    /** Loads the sessions of the time before the restart, and retries what has failed. Runs periodically. */
+    void review() {
+        sessions.values().forEach(Tracked::review);
         if (!loaded) {
             load(new RangePages(client, KeyRange.prefix(StoreKeys.SESSIONS), false, false))
-                    .onSuccess(done -> {
-                        loaded = true;
-                        renewAll();
-                    })
+                    .onSuccess(done -> loaded = true)
                     .onFailure(
                             cause -> LOG.debug("Consul sessions: cannot read the sessions of this agent yet", cause));
         }
@@ -170,17 +172,33 @@ final class AgentSessions {
     private final class Tracked {
         private final Session session;
         private final List<Subscription> subscriptions = new ArrayList<>();
-        private int graceRenewals;
+        private @Nullable LeaseKeeper keeper;
+        private int graceReviews;
         private boolean failed;
         private boolean closed;
 
-        Tracked(Session session, int graceRenewals) {
+        Tracked(Session session, int graceReviews) {
             this.session = session;
-            this.graceRenewals = graceRenewals;
+            this.graceReviews = graceReviews;
+        }
+
+        synchronized void start() {
+            if (isRenewed(session) && !closed) {
+                LeaseKeeper created = new LeaseKeeper(
+                        loop,
+                        Sessions.AGENT_TTL_SECONDS,
+                        () -> Sessions.renew(client, session)
+                                .map(alive -> alive ? Sessions.AGENT_TTL_SECONDS : 0L)
+                                .toCompletionStage(),
+                        () -> remove(session.id()));
+                keeper = created;
+                loop.run(created::renewNow);
+            }
+            observe();
         }
 
         /** Subscribes to the checks, as soon as they are registered. */
-        synchronized void observe() {
+        private void observe() {
             if (closed || !subscriptions.isEmpty() || session.serviceChecks().isEmpty() || table.isStale()) {
                 return;
             }
@@ -190,7 +208,7 @@ final class AgentSessions {
                 state.services()
                         .forEach(name -> subscriptions.add(
                                 table.subscribe(name, (view, reset) -> changed(view, state.services()))));
-            } else if (graceRenewals-- <= 0) {
+            } else if (graceReviews-- <= 0) {
                 fail(state.failure());
             }
         }
@@ -208,10 +226,11 @@ final class AgentSessions {
         }
 
         private synchronized void fail(String failure) {
-            if (failed || closed) {
+            if (closed) {
                 return;
             }
             failed = true;
+            close();
             end().onSuccess(ended -> LOG.info(
                             "Consul sessions: ended session {}: {}", Json.encode(session.id()), Json.encode(failure)))
                     .onFailure(cause -> LOG.warn(
@@ -224,15 +243,15 @@ final class AgentSessions {
             return new SessionEnd(client, session).run().onSuccess(ended -> remove(session.id()));
         }
 
-        /** Renews the session if it has no TTL, and forgets it if it has ended. */
-        synchronized void renew() {
+        synchronized void review() {
             if (failed) {
                 var unused = end();
-            } else {
-                observe();
             }
-            Future<Boolean> exists = isRenewed(session) && !failed ? Sessions.renew(client, session) : exists();
-            exists.onSuccess(alive -> {
+            observe();
+            if (keeper != null && !failed) {
+                return;
+            }
+            exists().onSuccess(alive -> {
                 if (!alive) {
                     remove(session.id());
                 }
@@ -246,9 +265,14 @@ final class AgentSessions {
                     .map(lease -> lease.getTTL() >= 0);
         }
 
+        /** Stops renewing and observing the session. */
         synchronized void close() {
             closed = true;
             subscriptions.forEach(Subscription::close);
+            subscriptions.clear();
+            if (keeper != null) {
+                keeper.close();
+            }
         }
     }
 }

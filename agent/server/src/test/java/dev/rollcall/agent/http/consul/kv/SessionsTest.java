@@ -387,7 +387,7 @@ class SessionsTest {
         check("n1", Status.STARTING);
         AgentSessions restarted = new AgentSessions(agent.vertx, agent.store, agent.table, KvFixture.NODE);
         Await.until("the session ends", () -> {
-            restarted.renewAll();
+            restarted.review();
             return agent.get("/v1/session/info/" + session).text().equals("[]");
         });
         restarted.close();
