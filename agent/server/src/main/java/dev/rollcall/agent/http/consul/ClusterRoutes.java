@@ -13,6 +13,7 @@ import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -72,6 +73,8 @@ final class ClusterRoutes {
 
     /** The members of the cluster, and the agents that have registered services. */
     void members(RoutingContext context) {
+        boolean onlyServers = List.of("1", "t", "true")
+                .contains(context.request().getParam("wan", "").toLowerCase(Locale.ROOT));
         members(context, members -> {
             List<JsonObject> all = new ArrayList<>();
             TreeSet<String> listed = new TreeSet<>();
@@ -82,7 +85,7 @@ final class ClusterRoutes {
                 }
             }
             for (Node node : catalog.nodesByName(table.snapshot()).values()) {
-                if (listed.add(node.name())) {
+                if (!onlyServers && listed.add(node.name())) {
                     all.add(member(node.name(), node.address(), "node"));
                 }
             }

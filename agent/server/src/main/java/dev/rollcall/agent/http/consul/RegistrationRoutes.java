@@ -132,7 +132,7 @@ final class RegistrationRoutes {
 
     void deregisterCheck(RoutingContext context) {
         String id = context.pathParam("id");
-        run(context, () -> change(check(id), service -> services.removeCheck(service.name(), service.label(), id)));
+        run(context, () -> withCheck(id, service -> services.removeCheck(service.name(), service.label(), id)));
     }
 
     void pass(RoutingContext context) {
@@ -164,7 +164,7 @@ final class RegistrationRoutes {
 
     private Future<Void> report(RoutingContext context, Status status, String output) {
         String id = context.pathParam("id");
-        return change(check(id), service -> services.report(service.name(), service.label(), id, status, output));
+        return withCheck(id, service -> services.report(service.name(), service.label(), id, status, output));
     }
 
     private void withService(RoutingContext context, Function<Registered, Future<Void>> change) {
@@ -201,16 +201,21 @@ final class RegistrationRoutes {
                                 + "\". Ensure that the service ID is passed, not the" + " service name.")));
     }
 
-    /** Returns the service that has a check. */
-    private Future<Registered> check(String id) {
-        return registered()
-                .map(all -> all.stream()
-                        .filter(service -> service.service().checks().stream()
-                                .map(CheckView::id)
-                                .anyMatch(id::equals))
-                        .findFirst()
-                        .orElseThrow(() -> new UnknownIdException("Unknown check ID \"" + id
-                                + "\". Ensure that the check ID is passed, not the check name.")));
+    /** Changes each service that has a check with this id. */
+    private Future<Void> withCheck(String id, Function<Registered, Future<Void>> change) {
+        return registered().compose(all -> {
+            List<Future<Void>> changes = all.stream()
+                    .filter(service -> service.service().checks().stream()
+                            .map(CheckView::id)
+                            .anyMatch(id::equals))
+                    .map(service -> change(Future.succeededFuture(service), change))
+                    .toList();
+            if (changes.isEmpty()) {
+                throw new UnknownIdException(
+                        "Unknown check ID \"" + id + "\". Ensure that the check ID is passed, not the check name.");
+            }
+            return Future.join(changes).mapEmpty();
+        });
     }
 
     private static Future<Void> withinTime(Future<Void> change) {

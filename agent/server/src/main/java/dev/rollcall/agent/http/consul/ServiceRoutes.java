@@ -162,7 +162,7 @@ final class ServiceRoutes {
         } else {
             context.response()
                     .setStatusCode(HttpResponseStatus.NOT_FOUND.code())
-                    .putHeader("X-Consul-Reason", text);
+                    .putHeader("X-Consul-Reason", text.replaceAll("[^ -~]", "?"));
             ConsulResponse.json(context, body);
         }
     }
@@ -184,7 +184,10 @@ final class ServiceRoutes {
                 .map(all -> all.stream()
                         .map(service -> Local.of(service, agent.datacenter()))
                         .toList())
-                .onSuccess(respond::accept)
+                .map(all -> {
+                    respond.accept(all);
+                    return all;
+                })
                 .onFailure(context::fail);
     }
 }

@@ -267,4 +267,25 @@ class FieldsTest {
     void filtersMembers() {
         assertEquals(List.of("m1"), agent.filtered("/v1/agent/members", "Tags.role == consul", "Name"));
     }
+
+    @Test
+    void wanListsOnlyServers() {
+        assertEquals(1, agent.get("/v1/agent/members?wan=1").array().size());
+    }
+
+    @Test
+    void reportsReachEveryCheckWithTheirId() {
+        put(REGISTER, "{'Name':'a','Check':{'CheckID':'shared','TTL':'1m','Status':'passing'}}");
+        put(REGISTER, "{'Name':'b','Check':{'CheckID':'shared','TTL':'1m','Status':'passing'}}");
+        put("/v1/agent/check/fail/shared", "");
+        assertEquals(503, agent.get("/v1/agent/health/service/id/a").status());
+        assertEquals(503, agent.get("/v1/agent/health/service/id/b").status());
+    }
+
+    @Test
+    void idsStayTextInHeaders() {
+        Response response = agent.get("/v1/agent/health/service/id/a%0D%0Ab");
+        assertEquals(404, response.status());
+        assertEquals("ServiceId a??b not found", response.headers().get("X-Consul-Reason"));
+    }
 }
