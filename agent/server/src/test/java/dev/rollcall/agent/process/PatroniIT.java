@@ -208,11 +208,11 @@ class PatroniIT {
                 TestCluster.VOTERS,
                 config -> consul.apply(config).replaceFirst("connect_address: .*", unreachable));
         servers.add(old);
-        old.awaitLog("the leader with the lock");
+        old.awaitLog("initialized a new cluster");
         old.query("CREATE TABLE numbers (n int)");
         Server replica = new Server("pg2", 0, consul);
         servers.add(replica);
-        replica.awaitLog("following a leader");
+        replica.awaitLog("bootstrapped from leader");
         Await.until(
                 "the replica has the table",
                 60,
