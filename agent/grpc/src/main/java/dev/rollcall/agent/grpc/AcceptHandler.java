@@ -1,24 +1,28 @@
 package dev.rollcall.agent.grpc;
 
+import dev.rollcall.agent.grpc.ClientConnections.Admission;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler.Sharable;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
-import java.util.function.Consumer;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 
 /**
- * Admits accepted connections, in the pipeline of the server channel, and initializes them before Vert.x does. One that exceeds the
- * limit is closed before the next is accepted, so that a burst takes no more file descriptors than the limit allows.
+ * Admits accepted connections, in the pipeline of the server channel, and initializes them before Vert.x does. Pauses while there
+ * is no room, and closes what it cannot admit before it accepts the next, so that a burst takes no more file descriptors than the limit allows.
  */
 @Sharable
 final class AcceptHandler extends ChannelInboundHandlerAdapter {
+    private static final long PAUSE_MS = 2;
+
     private final ClientConnections connections;
-    private final Consumer<Channel> initializer;
+    private final BiConsumer<Channel, Admission> initializer;
     private volatile boolean installed;
 
     /** @param initializer adds handlers to an admitted connection; on its event loop */
-    AcceptHandler(ClientConnections connections, Consumer<Channel> initializer) {
+    AcceptHandler(ClientConnections connections, BiConsumer<Channel, Admission> initializer) {
         this.connections = connections;
         this.initializer = initializer;
     }
@@ -36,17 +40,29 @@ final class AcceptHandler extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         Channel accepted = (Channel) message;
-        if (!connections.admit()) {
+        Admission admission = connections.admit();
+        if (context.channel().config().isAutoRead()) {
+            pauseIfCrowded(context);
+        }
+        if (admission == Admission.REFUSED) {
             accepted.unsafe().closeForcibly(); // it has no event loop yet
             return;
         }
-        accepted.closeFuture().addListener(closed -> connections.closed());
+        accepted.closeFuture().addListener(closed -> connections.closed(admission));
         accepted.pipeline().addLast(new ChannelInitializer<>() {
             @Override
             protected void initChannel(Channel channel) {
-                initializer.accept(channel);
+                initializer.accept(channel, admission);
             }
         });
         context.fireChannelRead(message);
+    }
+
+    private void pauseIfCrowded(ChannelHandlerContext context) {
+        boolean crowded = connections.isCrowded() && context.channel().isOpen();
+        context.channel().config().setAutoRead(!crowded);
+        if (crowded) {
+            var unused = context.executor().schedule(() -> pauseIfCrowded(context), PAUSE_MS, TimeUnit.MILLISECONDS);
+        }
     }
 }

@@ -2,9 +2,12 @@ package dev.rollcall.agent.grpc;
 
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpConnection;
+import io.vertx.core.http.HttpServerRequest;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -19,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits the connections of all clients. One that exceeds the limit is closed at once. Shortly below it, connections without a call are
- * closed, so that silent clients do not keep others out. Thread-safe.
+ * Limits the connections of all clients. Shortly below the limit, connections without a call are closed, so that silent clients do not
+ * keep others out. Beyond it, a few are admitted as a {@link ProbeConnection}. Thread-safe.
  */
 public final class ClientConnections {
     private static final Logger log = LoggerFactory.getLogger(ClientConnections.class);
@@ -30,7 +33,13 @@ public final class ClientConnections {
     /** Between two searches for such connections; younger ones are kept. */
     private static final long IDLE_MS = 1_000;
 
+    private static final int MAX_PROBES = 32;
+    /** A small limit is that of open files, which leaves few for probes as well. */
+    private static final int CLIENTS_PER_PROBE = 4;
+
     private final long max;
+    private final long maxProbes;
+    private final AtomicInteger probes = new AtomicInteger();
     private final ClientMemoryLimiter memory;
     private final AtomicInteger open = new AtomicInteger();
     private final LongAdder refused = new LongAdder();
@@ -47,21 +56,45 @@ public final class ClientConnections {
      */
     public ClientConnections(long max, ClientMemoryLimiter memory) {
         this.max = max;
+        this.maxProbes = Math.min(MAX_PROBES, max / CLIENTS_PER_PROBE);
         this.memory = memory;
     }
 
-    /** Whether there may be one more; if so, {@link #closed} follows when it is closed. */
-    boolean admit() {
-        if (open.incrementAndGet() > max || draining) {
-            open.decrementAndGet();
-            refused.increment();
-            return false;
-        }
-        return true;
+    /** What a new connection may be used for. */
+    enum Admission {
+        CLIENT,
+        PROBE,
+        REFUSED
     }
 
-    void closed() {
-        open.decrementAndGet();
+    /** Unless the connection is refused, {@link #closed} follows when it is closed. */
+    Admission admit() {
+        if (!draining && take(open, max)) {
+            return Admission.CLIENT;
+        }
+        // Each listener accepts another connection before it pauses.
+        if (!draining && take(probes, maxProbes + maxProbes / 2)) {
+            return Admission.PROBE;
+        }
+        countRefusal();
+        return Admission.REFUSED;
+    }
+
+    private static boolean take(AtomicInteger count, long limit) {
+        return count.getAndUpdate(before -> before < limit ? before + 1 : before) < limit;
+    }
+
+    void closed(Admission admission) {
+        (admission == Admission.CLIENT ? open : probes).decrementAndGet();
+    }
+
+    void countRefusal() {
+        refused.increment();
+    }
+
+    /** Whether listeners have to pause, so that a probe waits in the kernel's queue and is not refused. */
+    boolean isCrowded() {
+        return maxProbes > 0 && probes.get() >= maxProbes && open.get() >= max;
     }
 
     /** A connection was admitted; on its event loop. */
@@ -118,6 +151,13 @@ public final class ClientConnections {
     @Nullable
     ConnectionTimeouts timeouts(HttpConnection connection) {
         return http.get(connection);
+    }
+
+    /** Memory held for the client of a request; null if it is gone or not a client of a {@link GrpcServer}. On its event loop. */
+    public static @Nullable ClientMemory memoryOf(HttpServerRequest request) {
+        Context context = Vertx.currentContext();
+        ClientConnections connections = context == null ? null : context.get(ClientConnections.class);
+        return connections == null ? null : connections.memory(request.connection());
     }
 
     /** Memory held for the client of a plain HTTP connection; null if the connection is closed. */

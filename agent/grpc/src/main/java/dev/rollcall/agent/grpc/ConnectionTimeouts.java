@@ -41,6 +41,7 @@ final class ConnectionTimeouts extends ChannelInboundHandlerAdapter {
     private int calls;
     private @Nullable Runnable ping;
     private boolean plainHttp2;
+    private @Nullable ProbeConnection probes;
 
     /** @param limiter of the connection's event loop */
     ConnectionTimeouts(ConnectionLimits limits, EventLoopLimiter limiter) {
@@ -76,6 +77,24 @@ final class ConnectionTimeouts extends ChannelInboundHandlerAdapter {
     /** Memory held for this connection. */
     EventLoopLimiter.Account account() {
         return account;
+    }
+
+    void restrictTo(ProbeConnection onlyProbes) {
+        probes = onlyProbes;
+    }
+
+    /** Whether the connection is beyond the limit, and serves only probes. */
+    boolean isRestricted() {
+        return probes != null;
+    }
+
+    /** Whether the connection serves requests for this path. */
+    boolean admits(@Nullable CharSequence path) {
+        return probes == null || probes.admits(path);
+    }
+
+    boolean hasCalls() {
+        return calls > 0;
     }
 
     void onClose(Runnable task) {

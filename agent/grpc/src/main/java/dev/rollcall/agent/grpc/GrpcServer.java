@@ -136,9 +136,14 @@ public final class GrpcServer {
     }
 
     /** Puts the handlers of this package before those of the Vert.x server; on the event loop of the connection. */
-    private void initialize(Channel channel) {
+    private void initialize(Channel channel, ClientConnections.Admission admission) {
         ConnectionTimeouts timeouts = new ConnectionTimeouts(config.limits(), connections.limiter());
         ChannelPipeline pipeline = channel.pipeline();
+        if (admission == ClientConnections.Admission.PROBE) {
+            ProbeConnection probes = new ProbeConnection(connections, timeouts);
+            timeouts.restrictTo(probes);
+            pipeline.addLast(probes);
+        }
         ServerTls tls = config.tls();
         if (tls != null) {
             tls.addTo(pipeline);
@@ -220,6 +225,7 @@ public final class GrpcServer {
         @Override
         public Future<?> start() {
             context.put(ServerTransport.ACCEPT_HANDLER, acceptHandler);
+            context.put(ClientConnections.class, connections);
             List<Future<HttpServer>> listening = new ArrayList<>();
             for (int i = 0; i < config.addresses().size(); i++) {
                 int index = i;

@@ -22,6 +22,7 @@ import java.util.Set;
  */
 final class HttpRequestLimiter implements Handler<HttpServerRequest> {
     private static final int SERVICE_UNAVAILABLE = 503;
+    private static final int TOO_MANY_REQUESTS = 429;
     private static final int MISDIRECTED_REQUEST = 421;
     private static final int UNSUPPORTED_MEDIA_TYPE = 415;
     private static final Set<HttpMethod> WITHOUT_BODY = Set.of(HttpMethod.GET, HttpMethod.HEAD);
@@ -46,20 +47,31 @@ final class HttpRequestLimiter implements Handler<HttpServerRequest> {
             return; // closed meanwhile
         }
         Context context = Vertx.currentContext();
+        if (!connection.admits(request.path())) {
+            refuseConnection(request);
+            return;
+        }
         if (request.version() != HttpVersion.HTTP_2) {
             connection.requestBegins(request);
-            request.response().bodyEndHandler(ended -> run(context, connection::callEnds));
+            if (connection.isRestricted()) {
+                request.response().putHeader(HttpHeaders.CONNECTION, HttpHeaders.CLOSE);
+            }
+            request.response()
+                    .bodyEndHandler(ended -> run(
+                            context, connection.isRestricted() ? request.connection()::close : connection::callEnds));
             serve(request);
             return;
         }
         connection.startPlainHttp2(request.connection());
         EventLoopLimiter limiter = connections.limiter();
-        if (!limiter.acceptsCall()) {
+        // One probe for each connection is bounded by the limit of connections.
+        boolean probe = !connection.hasCalls() && ProbeConnection.isProbe(request.path());
+        if (!probe && !limiter.acceptsCall()) {
             refuse(request);
             return;
         }
         int bodyBytes = WITHOUT_BODY.contains(request.method()) ? 0 : MAX_BODY_BYTES;
-        if (bodyBytes > 0 ? !limiter.hasMemoryForRequest() : !limiter.hasMemoryForResponse()) {
+        if (!probe && (bodyBytes > 0 ? !limiter.hasMemoryForRequest() : !limiter.hasMemoryForResponse())) {
             limiter.countRefusal();
             refuse(request);
             return;
@@ -105,6 +117,17 @@ final class HttpRequestLimiter implements Handler<HttpServerRequest> {
             bytes += header.getKey().length() + header.getValue().length();
         }
         return bytes > EventLoopLimiter.SMALL_BYTES ? bytes : 0;
+    }
+
+    private void refuseConnection(HttpServerRequest request) {
+        if (request.version() != HttpVersion.HTTP_2) {
+            request.response().putHeader(HttpHeaders.CONNECTION, HttpHeaders.CLOSE);
+        }
+        request.response()
+                .setStatusCode(TOO_MANY_REQUESTS)
+                .putHeader(HttpHeaders.RETRY_AFTER, "1")
+                .end("too many connections (limit " + connections.max() + "): try again, or use another agent\n")
+                .onComplete(sent -> request.connection().close());
     }
 
     /** Without a body, so that it waits for no window; nor for the rest of the request. */

@@ -4,13 +4,16 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.MaxMessagesRecvByteBufAllocator;
+import io.netty.handler.codec.http.HttpRequestDecoder;
 import io.netty.handler.codec.http2.DefaultHttp2FrameReader;
 import io.netty.handler.codec.http2.DefaultHttp2FrameWriter;
 import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
 import io.netty.handler.codec.http2.Http2CodecUtil;
+import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameAdapter;
 import io.netty.handler.codec.http2.Http2FrameReader;
@@ -32,6 +35,9 @@ import org.jspecify.annotations.Nullable;
 final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     /** A connection that is undecided after so many bytes is left to the Vert.x server. */
     private static final int MAX_BYTES = 64 << 10;
+
+    /** The start of a request that distinguishes every method of HTTP/1.1 from the preface. */
+    private static final int METHOD_BYTES = 4;
 
     private static final ByteBuf PREFACE = Http2CodecUtil.connectionPrefaceBuf();
 
@@ -84,12 +90,14 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     /** Looks for the content type of the first request. What may not precede it is left to {@link GrpcConnection}, as are pings. */
     private static final class FirstFrames extends Http2FrameAdapter {
         private Protocol protocol = Protocol.UNDECIDED;
+        private @Nullable CharSequence path;
         private int settings;
         private long windowBytes = Http2CodecUtil.DEFAULT_WINDOW_SIZE;
 
         @Override
         public void onHeadersRead(
                 ChannelHandlerContext context, int id, Http2Headers headers, int padding, boolean last) {
+            path = protocol == Protocol.UNDECIDED ? headers.path() : path;
             decide(RequestHeaders.isGrpc(headers) ? Protocol.GRPC : Protocol.HTTP);
         }
 
@@ -163,6 +171,10 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
             sendSettingsWhenOpen(context);
             return;
         }
+        if (protocol == Protocol.GRPC && !timeouts.admits(frames.path)) {
+            refuse(context);
+            return;
+        }
         int sentSettings = settingsSent ? 1 + acknowledged : 0;
         if (protocol == Protocol.GRPC && gate != null) {
             grpc.addAfter(context, sentSettings);
@@ -175,8 +187,28 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
         }
         ByteBuf all = received;
         received = Unpooled.EMPTY_BUFFER;
+        if (decodedBytes == 0) {
+            filterUpgrade(context, all);
+        }
         context.fireChannelRead(all);
         context.pipeline().remove(this);
+    }
+
+    /** Vert.x adds its decoder of HTTP/1.1 when it reads a byte that differs from the preface of HTTP/2. */
+    private static void filterUpgrade(ChannelHandlerContext context, ByteBuf request) {
+        context.fireChannelRead(request.readRetainedSlice(Math.min(METHOD_BYTES, request.readableBytes())));
+        ChannelHandlerContext decoder = context.pipeline().context(HttpRequestDecoder.class);
+        if (decoder != null) {
+            context.pipeline().addAfter(decoder.name(), null, new UpgradeFilter());
+        }
+    }
+
+    /** Tells a gRPC client that none of its calls has begun, so that it can repeat them elsewhere. */
+    private void refuse(ChannelHandlerContext context) {
+        sendSettings(context);
+        writer.writeGoAway(context, 0, Http2Error.NO_ERROR.code(), Unpooled.EMPTY_BUFFER, context.newPromise())
+                .addListener(ChannelFutureListener.CLOSE);
+        context.flush();
     }
 
     private Protocol detect(ChannelHandlerContext context) {

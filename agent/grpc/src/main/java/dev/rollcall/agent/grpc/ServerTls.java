@@ -11,6 +11,7 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.nio.channels.ClosedChannelException;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -105,6 +106,9 @@ public record ServerTls(
             for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
                 if (cause instanceof NotSslRecordException) {
                     return "the client does not use TLS: it has to use https://";
+                }
+                if (cause instanceof CertificateException) {
+                    return String.valueOf(cause.getMessage());
                 }
             }
             return String.valueOf(failure.getMessage());
