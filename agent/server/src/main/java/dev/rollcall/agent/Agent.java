@@ -266,7 +266,7 @@ public final class Agent {
                 ClientOptions.DEFAULT.withTls(config.tls().members()).forForwarding(),
                 config.auth().agent());
         Backend own = role.backendAs(config.auth().agent());
-        Discovery discovery = new Discovery(vertx, config, metrics, dns, ownAddresses, role, probes);
+        Discovery discovery = new Discovery(vertx, config, metrics, dns, ownAddresses, role, probes, connections.max());
         BackendHealth health = new BackendHealth(own, role, HEALTH_TIMEOUT, recovery::text, discovery::checkProblem);
         return new Components(role, own, health, probes, discovery);
     }

@@ -97,7 +97,7 @@ public final class AgentFleet {
         AgentRole role = new ClientRole(vertx, config);
         StatusProbes probes = new StatusProbes(vertx, ClientOptions.DEFAULT, null);
         DnsServer dns = new DnsServer(config.discovery().dns(), metrics);
-        Discovery discovery = new Discovery(vertx, config, metrics, dns, List.of(), role, probes);
+        Discovery discovery = new Discovery(vertx, config, metrics, dns, List.of(), role, probes, Long.MAX_VALUE);
         role.start();
         discovery.start();
         role.followAddress(discovery::addressChanged);

@@ -67,7 +67,8 @@ final class Discovery {
             DnsServer dns,
             List<String> ownAddresses,
             AgentRole role,
-            StatusProbes probes) {
+            StatusProbes probes,
+            long maxConnections) {
         this.config = config;
         this.dns = dns;
         this.ownAddresses.addAll(ownAddresses);
@@ -78,6 +79,9 @@ final class Discovery {
         KeyValue store = new EtcdKeyValue(new EtcdClient(vertx, own), role::dataAgeMs);
         KeyValue lookups = config.auth().reader() == null ? store : new EtcdKeyValue(queries, role::dataAgeMs);
         this.registry = registry(vertx, config, store, lookups);
+        registry.table()
+                .withMaxBytes(
+                        HeapShares.ofThisProcess().tableBytes(config.identity().role() != ConfiguredRole.CLIENT));
         this.catalog = new Catalog(
                 vertx,
                 registry.table(),
@@ -89,7 +93,9 @@ final class Discovery {
                 config.identity().agentId(),
                 config.identity().role() != ConfiguredRole.CLIENT,
                 registry.table());
-        BlockingQueryLimit blockingQueries = new BlockingQueryLimit(BlockingQueryLimit.MAX);
+        // Blocking queries and event streams leave an eighth of the connections to other requests.
+        long maxWaiting = maxConnections - maxConnections / 8;
+        BlockingQueryLimit blockingQueries = new BlockingQueryLimit((int) Math.min(BlockingQueryLimit.MAX, maxWaiting));
         this.consulKeys = new KvRoutes(
                 vertx,
                 role.backend(),
@@ -103,7 +109,8 @@ final class Discovery {
                 registry,
                 catalog,
                 dns.serve(registry.table(), config.discovery().datacenter()),
-                view(config, role));
+                view(config, role),
+                maxWaiting);
         HistoryRoutes historyRoutes = new HistoryRoutes(history.reader());
         ConsulRoutes consul = new ConsulRoutes(
                 registry,
@@ -122,6 +129,7 @@ final class Discovery {
         limits.consul(consul, consulKeys, blockingQueries);
         limits.history(history, historyRoutes);
         limits.catalog(catalog);
+        limits.table(registry.table());
         limits.protection(registry.table());
     }
 

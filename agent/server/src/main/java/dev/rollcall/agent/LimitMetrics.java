@@ -103,6 +103,21 @@ final class LimitMetrics {
                 routes::heldBytes);
     }
 
+    /** Metrics of the endpoint table. */
+    void table(EndpointTable table) {
+        metrics.gauge(
+                "rollcall_table_bytes", "Estimated memory of all instances that this agent holds.", table::heapBytes);
+        metrics.gauge("rollcall_table_limit_bytes", "Memory above which instances are left out.", table::maxBytes);
+        metrics.gauge(
+                "rollcall_table_omitted_instances",
+                "Instances that are missing in the lists of this agent because of that limit.",
+                () -> table.snapshot().omittedInstances());
+        metrics.functionCounter(
+                "rollcall_table_ignored_records_total",
+                "Instance records that were invalid or above the limits of a registration.",
+                table::ignoredRecords);
+    }
+
     /** Metrics of the protection against mass loss. */
     void protection(EndpointTable table) {
         metrics.gauge(

@@ -58,6 +58,7 @@ public record ServiceDefinition(
         if (port != 0 || portCheck) {
             HostPort.requirePort("service port", port);
         }
+        ServiceLimits.requireShortPairs(meta);
         ServiceLimits.require(zone, weight, tags, meta, consul);
         tags.forEach(tag -> requireFilled("tag", tag));
         tags = List.copyOf(tags);

@@ -11,7 +11,7 @@ final class ServiceLimits {
     static final int MAX_WEIGHT = 65_535;
 
     private static final int MAX_TAGS = 1_024;
-    /** As in Consul, which also limits a value to {@link #MAX_TEXT} characters. */
+    /** As in Consul. */
     private static final int MAX_META = 64;
 
     private static final int MAX_TEXT = 512;
@@ -31,8 +31,6 @@ final class ServiceLimits {
         requireAtMost("metadata pairs", meta.size(), MAX_META);
         long characters = tags.stream().mapToLong(String::length).sum();
         for (Map.Entry<String, String> pair : meta.entrySet()) {
-            requireLength("metadata key", pair.getKey(), MAX_TEXT);
-            requireLength("metadata value of " + pair.getKey(), pair.getValue(), MAX_TEXT);
             characters += pair.getKey().length() + pair.getValue().length();
         }
         if (characters > MAX_TAG_AND_META_CHARACTERS) {
@@ -44,6 +42,14 @@ final class ServiceLimits {
                     "tagged addresses, weights and other attributes of the Consul API are too long: use at most "
                             + MAX_DETAIL_CHARACTERS + " characters");
         }
+    }
+
+    /** Limits each pair of a definition as Consul does. Programs that write records themselves are bound only by the sum. */
+    static void requireShortPairs(Map<String, String> meta) {
+        meta.forEach((key, value) -> {
+            requireLength("metadata key", key, MAX_TEXT);
+            requireLength("metadata value of " + key, value, MAX_TEXT);
+        });
     }
 
     /** Checks a definition. Each check leaves room for the id and the type that its record gets. */

@@ -13,6 +13,7 @@ import io.vertx.core.WorkerExecutor;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -36,6 +37,9 @@ public final class Catalog {
     /** Memory of an indexed instance with two tags and three metadata pairs; measured and rounded up. */
     public static final int INSTANCE_BYTES = 1_200;
 
+    /** Memory of a tag or a metadata pair in the index, without its text. */
+    private static final int VALUE_BYTES = 200;
+
     private static final long INDEX_BYTES = 8 << 20;
     /** Maximum number of index changes applied within a query; the remaining ones are applied between queries. */
     private static final int MAX_CHANGES_PER_QUERY = 1_000;
@@ -49,7 +53,7 @@ public final class Catalog {
     /**
      * Limits of the index.
      *
-     * @param maxInstances maximum number of indexed instances; with more there is no index
+     * @param maxInstances limit of the index, in units of {@link #INSTANCE_BYTES}; above it there is no index
      * @param startWaitMs how long a query waits for the index to start
      * @param retryMs delay between a failed start and the next one
      */
@@ -67,12 +71,14 @@ public final class Catalog {
     private final LongAdder scanned = new LongAdder();
     private @Nullable WorkerExecutor worker;
     private volatile @Nullable String limitReason;
+    /** Memory that an index of the last queried snapshot takes, or would take. */
+    private volatile long indexBytes;
 
     /**
      * Creates a catalog. The index starts with the first query.
      *
      * @param enabled false to reject queries; see {@link #isEnabled}
-     * @param maxInstances maximum number of indexed instances; with more there is no index
+     * @param maxInstances limit of the index, in units of {@link #INSTANCE_BYTES}; above it there is no index
      */
     public Catalog(Vertx vertx, EndpointTable table, boolean enabled, long maxInstances) {
         // A method reference would load Hazelcast classes immediately.
@@ -194,9 +200,26 @@ public final class Catalog {
     private boolean isWithinLimit(TableSnapshot snapshot) {
         long size = 0;
         for (ServiceView view : snapshot.services()) {
-            size += view.instances().size();
+            for (Instance instance : view.instances()) {
+                size += indexBytes(instance);
+            }
         }
-        return size <= limits.maxInstances();
+        indexBytes = size;
+        return size / INSTANCE_BYTES <= limits.maxInstances();
+    }
+
+    /** Returns the memory of an indexed instance. The index copies its metadata, and keeps it after its deletion. */
+    private static long indexBytes(Instance instance) {
+        long bytes =
+                (long) VALUE_BYTES * (instance.tags().size() + instance.meta().size())
+                        + (long) VALUE_BYTES * instance.details().checks().size() / 2;
+        for (String tag : instance.tags()) {
+            bytes += tag.length();
+        }
+        for (Map.Entry<String, String> pair : instance.meta().entrySet()) {
+            bytes += 2L * (pair.getKey().length() + pair.getValue().length());
+        }
+        return Math.max(INSTANCE_BYTES, bytes);
     }
 
     /** Returns the current state. Thread-safe. */
@@ -209,12 +232,17 @@ public final class Catalog {
             return new CatalogStatus(State.LIMITED, 0, 0, reason);
         }
         InstanceIndex index = starter.running();
+        long bytes = indexBytes;
+        if (index != null && bytes / INSTANCE_BYTES > limits.maxInstances()) {
+            return new CatalogStatus(
+                    State.LIMITED,
+                    index.size(),
+                    INDEX_BYTES,
+                    "an index requires " + bytes + " bytes, its limit is " + limits.maxInstances() * INSTANCE_BYTES);
+        }
         int instances = index == null ? 0 : index.size();
         return new CatalogStatus(
-                starter.state(),
-                instances,
-                index == null ? 0 : INDEX_BYTES + (long) instances * INSTANCE_BYTES,
-                starter.failure());
+                starter.state(), instances, index == null ? 0 : INDEX_BYTES + bytes, starter.failure());
     }
 
     /** Returns the number of running and queued queries. */

@@ -16,6 +16,9 @@ public record HeapShares(long heapBytes, long acceptedRequestBytes) {
     /** Memory of a connection; measured and rounded up. */
     private static final long CONNECTION_BYTES = 64 << 10;
 
+    /** An idle agent, and one request of the largest size that is being decoded. */
+    private static final long BASE_BYTES = 16 * MIB;
+
     private static final long MAX_COUNT = 100_000;
 
     /** Size of a response without its value. */
@@ -84,6 +87,21 @@ public record HeapShares(long heapBytes, long acceptedRequestBytes) {
     /** Watches and pending lease renewals on the streams of all clients. */
     public long streamBytes() {
         return heapBytes / 16;
+    }
+
+    /**
+     * Instances in the endpoint table. They are most of what a client agent holds besides the {@link #BASE_BYTES} of any agent.
+     *
+     * @param withStore whether the agent is a member or can become one
+     */
+    public long tableBytes(boolean withStore) {
+        long share = withStore ? heapBytes / 5 : heapBytes / 8 * 3;
+        return Math.max(MIB, Math.min(share, (heapBytes - BASE_BYTES) / 2));
+    }
+
+    /** An encoded event that is kept for further event streams. */
+    public long sharedEventBytes() {
+        return heapBytes / 128;
     }
 
     /** Index for filtered queries. */

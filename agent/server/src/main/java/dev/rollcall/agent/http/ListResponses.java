@@ -1,5 +1,7 @@
 package dev.rollcall.agent.http;
 
+import dev.rollcall.agent.http.body.PacedResponse;
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerResponse;
@@ -8,6 +10,8 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Sends lists as JSON, in parts. Each part is encoded after the client has read the previous one, because lists can be
@@ -15,6 +19,10 @@ import java.util.function.Function;
  * Thread-safe.
  */
 public final class ListResponses {
+    private static final Logger LOG = LoggerFactory.getLogger(ListResponses.class);
+    /** A body up to this size is sent like any other response. */
+    private static final int SMALL_BYTES = 4 << 10;
+
     private static final int PART_CHARACTERS = 64 << 10;
     /** A client that reads nothing for this time is disconnected. */
     private static final long STALL_TIMEOUT_MS = 60_000;
@@ -109,7 +117,7 @@ public final class ListResponses {
             open.addAndGet(-size);
             return false;
         }
-        new Transfer(context, parts, size).start();
+        new Transfer(context, parts, size).next();
         return true;
     }
 
@@ -117,6 +125,7 @@ public final class ListResponses {
     private final class Transfer {
         private final RoutingContext context;
         private final HttpServerResponse response;
+        private final PacedResponse paced;
         private final long size;
         private Iterator<Buffer> parts;
         private boolean ended;
@@ -124,20 +133,38 @@ public final class ListResponses {
         Transfer(RoutingContext context, Iterator<Buffer> parts, long size) {
             this.context = context;
             this.response = context.response();
+            this.paced = new PacedResponse(context.request());
             this.parts = parts;
             this.size = size;
         }
 
-        void start() {
-            Buffer first = parts.next();
-            response.setChunked(parts.hasNext());
-            write(first);
+        void next() {
+            paced.whenWritable(() -> {
+                try {
+                    if (ended || response.closed()) {
+                        end();
+                    } else {
+                        write(parts.next());
+                    }
+                } catch (RuntimeException failure) {
+                    fail(failure);
+                }
+            });
         }
 
         private void write(Buffer part) {
             boolean last = !parts.hasNext();
+            if (!response.headWritten()) {
+                response.setChunked(!last);
+                if (last && part.length() <= SMALL_BYTES) {
+                    end();
+                    response.end(part);
+                    return;
+                }
+            }
+            Future<Void> sent = last ? response.end(part) : paced.write(part);
             long timeout = context.vertx().setTimer(STALL_TIMEOUT_MS, ignored -> abort());
-            (last ? response.end(part) : response.write(part)).onComplete(written -> {
+            sent.onComplete(written -> {
                 context.vertx().cancelTimer(timeout);
                 if (last || written.failed() || ended) {
                     end();
@@ -148,9 +175,14 @@ public final class ListResponses {
             });
         }
 
-        private void next() {
-            if (!ended) {
-                write(parts.next());
+        /** A response that has begun is reset, so that the client does not take its parts for the whole list. */
+        private void fail(RuntimeException failure) {
+            end();
+            if (response.headWritten()) {
+                LOG.error("HTTP API: the list {} failed", context.request().path(), failure);
+                response.reset();
+            } else {
+                context.fail(failure);
             }
         }
 

@@ -167,6 +167,19 @@ class CatalogTest {
     }
 
     @Test
+    void instanceWithManyTagsCountsWithItsSize() {
+        Catalog created = catalog(InstanceIndex::start, new Catalog.Limits(100, LONG_MS, 0));
+        Instance small = instance("web", "c", "eu");
+        store.put(Instance.builder("web", "c", small.agent())
+                .address(small.address(), small.port())
+                .tags(IntStream.range(0, 1_000).mapToObj(i -> "t" + i).toList())
+                .build());
+        assertEquals(List.of("web/c"), ids(created, "t7 in tags"));
+        assertEquals(0, created.status().instances());
+        assertEquals(State.LIMITED, created.status().state());
+    }
+
+    @Test
     void rejectsTooManyQueries() {
         CompletableFuture<Void> go = new CompletableFuture<>();
         Catalog created = new Catalog(

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.http;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.Context;
@@ -27,6 +28,7 @@ class ListResponsesTest {
     private final Context context = vertx.getOrCreateContext();
     private final HttpClient client = vertx.createHttpClient();
     private final ListResponses lists = new ListResponses(1);
+    private volatile int failingElement = -1;
 
     private final HttpServer server = server();
 
@@ -34,12 +36,19 @@ class ListResponsesTest {
         Router router = Router.router(vertx);
         router.get("/:count").handler(context -> {
             int count = Integer.parseInt(context.pathParam("count"));
-            var format = new ListResponses.Format<Integer>("[", number -> ELEMENT, "]");
+            var format = new ListResponses.Format<Integer>("[", this::encode, "]");
             if (!lists.send(context, format.parts(IntStream.range(0, count).iterator()))) {
                 context.response().setStatusCode(503).end();
             }
         });
         return Await.value(vertx.createHttpServer().requestHandler(router).listen(0, "127.0.0.1"));
+    }
+
+    private String encode(int number) {
+        if (number == failingElement) {
+            throw new IllegalStateException("cannot encode");
+        }
+        return ELEMENT;
     }
 
     @AfterEach
@@ -69,6 +78,19 @@ class ListResponsesTest {
         String all = Await.value(get(1_000)).toString();
         assertEquals(2 + 1_000 * ELEMENT.length() + 999, all.length());
         assertEquals(0, lists.open());
+    }
+
+    @Test
+    void listThatCannotBeEncodedEndsAndReleasesItsSlot() {
+        failingElement = 0;
+        assertEquals("500", Await.value(get(1)).toString());
+        assertEquals(0, lists.open());
+
+        failingElement = 500;
+        Future<Buffer> cut = get(1_000);
+        Await.until("the response ends", cut::isComplete);
+        assertTrue(cut.failed());
+        Await.until("the slot is released", () -> lists.open() == 0);
     }
 
     @Test

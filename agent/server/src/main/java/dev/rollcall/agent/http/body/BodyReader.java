@@ -23,6 +23,9 @@ public final class BodyReader {
     /** Limit of queued requests with a body, the beginning of which is already in memory. */
     private static final int MAX_QUEUED = 1_000;
 
+    /** Bodies up to this size count as part of their connection or call, and never wait behind large ones. */
+    private static final int SMALL_BYTES = 1 << 10;
+
     private final BodyMemory memory;
     private final int maxBytes;
 
@@ -45,23 +48,34 @@ public final class BodyReader {
         if (length > maxBytes) {
             return Future.failedFuture(tooLarge(length));
         }
+        if (length <= SMALL_BYTES) {
+            return receive(context).compose(task);
+        }
         if (memory.queued() >= MAX_QUEUED) {
             return Future.failedFuture(new RejectedException(503, "too many writes in progress: try again"));
         }
         request.pause();
-        return memory.hold(length, () -> {
-                    if (request.version() != HttpVersion.HTTP_1_0
-                            && "100-continue".equalsIgnoreCase(request.getHeader(HttpHeaders.EXPECT))) {
-                        context.response().writeContinue();
-                    }
-                    return new Body(context.vertx(), request).read().compose(task);
-                })
+        return memory.hold(length, () -> receive(context).compose(task))
                 // Without a task, the body is ignored.
                 .onFailure(cause -> request.resume());
     }
 
+    private Future<byte[]> receive(RoutingContext context) {
+        HttpServerRequest request = context.request();
+        if (request.version() != HttpVersion.HTTP_1_0
+                && "100-continue".equalsIgnoreCase(request.getHeader(HttpHeaders.EXPECT))) {
+            context.response().writeContinue();
+        }
+        return new Body(context.vertx(), request).read();
+    }
+
     private long declaredLength(HttpServerRequest request) {
         String text = request.getHeader(HttpHeaders.CONTENT_LENGTH);
+        if (text == null
+                && request.version() != HttpVersion.HTTP_2
+                && !request.headers().contains(HttpHeaders.TRANSFER_ENCODING)) {
+            return 0;
+        }
         try {
             return text == null ? maxBytes : Math.max(0, Long.parseLong(text));
         } catch (NumberFormatException malformed) {

@@ -9,6 +9,7 @@ import dev.rollcall.agent.http.consul.common.BlockingParameters;
 import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.consul.common.WaitingRequests;
+import dev.rollcall.agent.http.discovery.IncompleteLists;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.TableSnapshot;
 import io.vertx.core.buffer.Buffer;
@@ -194,6 +195,12 @@ final class TableQueries {
                 ConsulResponse.error(context, 500, "No cluster leader");
                 return;
             }
+            String service = topic.service();
+            if (service != null && snapshot.isLeftOut(service)) {
+                ConsulResponse.error(context, 503, IncompleteLists.leftOut(service));
+                return;
+            }
+            IncompleteLists.mark(context, service == null ? snapshot.isIncomplete() : snapshot.isIncomplete(service));
             setHeaders(context, indexes.after(known, topic, snapshot));
             respond.accept(snapshot);
         };

@@ -10,7 +10,6 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
-import io.vertx.ext.web.handler.BodyHandler;
 import java.util.Set;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -30,11 +29,6 @@ final class AgentHandlers {
         this.catalog = catalog;
     }
 
-    /** Returns a handler that reads the body, up to a limit. */
-    static BodyHandler body() {
-        return BodyHandler.create(false).setBodyLimit(MAX_BODY_BYTES);
-    }
-
     void show(RoutingContext context) {
         services.list()
                 .onSuccess(local -> DiscoveryRoutes.json(
@@ -47,8 +41,8 @@ final class AgentHandlers {
                 .onFailure(context::fail);
     }
 
-    void drain(RoutingContext context) {
-        JsonObject body = parse(context);
+    void drain(RoutingContext context, Buffer received) {
+        JsonObject body = parse(context, received);
         Boolean wait = body == null ? null : DiscoveryRoutes.flag(context, "wait");
         if (body == null || wait == null) {
             return;
@@ -69,9 +63,8 @@ final class AgentHandlers {
      * Parses the body of a drain request. If it is invalid, sends the error response and returns null. Unknown fields
      * are rejected, so that a misspelt "service" does not drain all services.
      */
-    private static @Nullable JsonObject parse(RoutingContext context) {
-        Buffer body = context.body().buffer();
-        if (body == null || body.length() == 0) {
+    private static @Nullable JsonObject parse(RoutingContext context, Buffer body) {
+        if (body.length() == 0) {
             return new JsonObject();
         }
         try {

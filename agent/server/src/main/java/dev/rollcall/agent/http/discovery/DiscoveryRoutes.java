@@ -8,13 +8,15 @@ import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.Problem;
 import dev.rollcall.agent.http.RequestFailures;
+import dev.rollcall.agent.http.body.BodyMemory;
+import dev.rollcall.agent.http.body.BodyReader;
+import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.dns.DnsAnswer;
 import dev.rollcall.registry.dns.DnsResolver;
 import dev.rollcall.registry.dns.DnsZone;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.Subscription;
@@ -23,6 +25,7 @@ import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerResponse;
@@ -34,9 +37,8 @@ import java.util.Iterator;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.LongFunction;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -75,6 +77,11 @@ public final class DiscoveryRoutes {
     private final Limits limits;
     private final AtomicInteger streams = new AtomicInteger();
     private final ListResponses lists;
+    /** Responses about one service or the names of all, which only the client port limits. */
+    private final ListResponses lookups = new ListResponses(Long.MAX_VALUE);
+    /** Bodies are short enough to count as part of their connection. */
+    private final BodyReader bodies = new BodyReader(new BodyMemory(Long.MAX_VALUE), AgentHandlers.MAX_BODY_BYTES);
+
     private final EventEncoder<TableSnapshot> listEvents = new EventEncoder<>("services", ResponseBodies::changes);
     private final EventEncoder<ServiceView> endpointEvents = serviceEvents(false);
     private final EventEncoder<ServiceView> instanceEvents = serviceEvents(true);
@@ -82,8 +89,14 @@ public final class DiscoveryRoutes {
     /** @param heartbeatMs interval between heartbeats on an event stream */
     record Limits(int streams, int lists, long heartbeatMs) {}
 
-    public DiscoveryRoutes(Registry registry, Catalog catalog, DnsResolver dns, AgentView agent) {
-        this(registry, catalog, dns, agent, new Limits(MAX_STREAMS, MAX_LISTS, HEARTBEAT_MS));
+    /** @param maxStreams limit of event streams that the client connections allow */
+    public DiscoveryRoutes(Registry registry, Catalog catalog, DnsResolver dns, AgentView agent, long maxStreams) {
+        this(
+                registry,
+                catalog,
+                dns,
+                agent,
+                new Limits((int) Math.min(maxStreams, MAX_STREAMS), MAX_LISTS, HEARTBEAT_MS));
     }
 
     DiscoveryRoutes(Registry registry, Catalog catalog, DnsResolver dns, AgentView agent, Limits limits) {
@@ -119,7 +132,7 @@ public final class DiscoveryRoutes {
         get(router, "/v1/prometheus/targets").handler(this::prometheusTargets);
         get(router, "/v1/agent").handler(agent::show);
         get(router, "/resolve").handler(this::resolve);
-        post(router, "/v1/agent/drain").handler(agent::drain);
+        post(router, "/v1/agent/drain").handler(context -> withBody(context, body -> agent.drain(context, body)));
         post(router, CONFIRM).handler(new LossConfirmationHandler(table)::confirm);
         for (String path : new String[] {
             "/v1/services", "/v1/services/:name", "/v1/instances", "/v1/prometheus/targets", "/v1/agent", "/resolve"
@@ -135,8 +148,21 @@ public final class DiscoveryRoutes {
     private static Route post(Router router, String path) {
         return router.route(HttpMethod.POST, path)
                 .failureHandler(DiscoveryRoutes::fail)
-                .handler(AgentHandlers.body())
                 .handler(new CrossOriginFilter(DiscoveryRoutes::sendProblem));
+    }
+
+    private void withBody(RoutingContext context, Handler<Buffer> handler) {
+        bodies.read(context, body -> {
+                    handler.handle(Buffer.buffer(body));
+                    return Future.succeededFuture();
+                })
+                .onFailure(cause -> {
+                    if (cause instanceof RejectedException rejected) {
+                        sendProblem(context, rejected.status(), String.valueOf(rejected.getMessage()));
+                    } else {
+                        context.fail(cause);
+                    }
+                });
     }
 
     static Route get(Router router, String path) {
@@ -149,62 +175,63 @@ public final class DiscoveryRoutes {
                     context,
                     listEvents,
                     "services",
+                    () -> table.snapshot().isIncomplete(),
                     listener -> table.subscribeAll(() -> listener.accept(table.snapshot(), false)));
         } else {
-            select(
+            selectAll(
                     context,
-                    this::all,
-                    catalog::query,
-                    selection -> respond(context, ResponseBodies.services(selection)));
+                    (selection, incomplete) -> send(context, lookups, ResponseBodies.services(selection), incomplete));
         }
     }
 
     private void instances(RoutingContext context) {
-        list(
+        selectAll(
                 context,
-                instance -> true,
-                index -> new ListResponses.Format<>(
-                        "{\"index\":" + index + ",\"instances\":[",
-                        instance -> InstanceRecord.encode(instance).encode(),
-                        "]}"));
+                (selection, incomplete) -> send(context, lists, ResponseBodies.instances(selection), incomplete));
     }
 
     private void prometheusTargets(RoutingContext context) {
-        list(
-                context,
-                instance -> instance.port() != 0,
-                index -> new ListResponses.Format<>(
-                        "[", instance -> PrometheusTargets.encode(instance).encode(), "]"));
-    }
-
-    /** @param format the format of a list with this index */
-    private void list(
-            RoutingContext context, Predicate<Instance> included, LongFunction<ListResponses.Format<Instance>> format) {
-        select(context, this::all, catalog::query, selection -> {
-            head(context);
-            Iterator<Instance> instances = selection.services().stream()
-                    .flatMap(view -> view.instances().stream())
-                    .filter(included)
+        ListResponses.Format<Instance> format = new ListResponses.Format<>(
+                "[", instance -> PrometheusTargets.encode(instance).encode(), "]");
+        selectAll(context, (selection, incomplete) -> {
+            Iterator<Instance> targets = ResponseBodies.allOf(selection).stream()
+                    .filter(instance -> instance.port() != 0)
                     .iterator();
-            if (!lists.send(context, format.apply(selection.index()).parts(instances))) {
-                Problem.unavailable("too many concurrent instance lists (limit " + lists.max() + "): try again")
-                        .send(context);
-            }
+            send(context, lists, format.parts(targets), incomplete);
         });
     }
 
-    private Future<Selection> all() {
-        TableSnapshot snapshot = table.snapshot();
-        return Future.succeededFuture(new Selection(snapshot.index(), snapshot.services()));
+    private void send(RoutingContext context, ListResponses responses, ListBody<?> body, boolean incomplete) {
+        send(context, responses, body.incomplete(incomplete).parts("", ""), incomplete);
+    }
+
+    private void send(RoutingContext context, ListResponses responses, Iterator<Buffer> parts, boolean incomplete) {
+        head(context);
+        IncompleteLists.mark(context, incomplete);
+        if (!responses.send(context, parts)) {
+            Problem.unavailable("too many concurrent instance lists (limit " + responses.max() + "): try again")
+                    .send(context);
+        }
+    }
+
+    /** Selects among all services. A filter reads a later snapshot, which can be incomplete as well. */
+    private void selectAll(RoutingContext context, BiConsumer<Selection, Boolean> respond) {
+        if (isReady(context)) {
+            TableSnapshot snapshot = table.snapshot();
+            boolean incomplete = snapshot.isIncomplete();
+            select(
+                    context,
+                    () -> Future.succeededFuture(new Selection(snapshot.index(), snapshot.services())),
+                    catalog::query,
+                    selection -> respond.accept(
+                            selection, incomplete || table.snapshot().isIncomplete()));
+        }
     }
 
     /** Responds with the data that matches the filter of the request, or with all data if there is no filter. */
     private <T> void select(
             RoutingContext context, Supplier<Future<T>> all, Function<String, Future<T>> filtered, Handler<T> respond) {
         String filter = context.request().getParam("filter", "");
-        if (!isReady(context)) {
-            return;
-        }
         if (!filter.isBlank() && !catalog.isEnabled()) {
             new Problem(501, "filtered queries are disabled on this agent (--catalog=off)").send(context);
             return;
@@ -241,14 +268,29 @@ public final class DiscoveryRoutes {
                     context,
                     all ? instanceEvents : endpointEvents,
                     name,
+                    () -> table.snapshot().isIncomplete(name),
                     listener -> table.subscribe(name, listener::accept));
-        } else {
-            select(
-                    context,
-                    () -> table.service(name),
-                    filter -> catalog.query(name, filter),
-                    view -> respond(context, ResponseBodies.service(view, all)));
+        } else if (isReady(context)) {
+            lookUp(context, name, all);
         }
+    }
+
+    private void lookUp(RoutingContext context, String name, boolean all) {
+        TableSnapshot snapshot = table.snapshot();
+        if (snapshot.isLeftOut(name)) {
+            Problem.unavailable(IncompleteLists.leftOut(name)).send(context);
+            return;
+        }
+        boolean incomplete = snapshot.isIncomplete(name);
+        select(
+                context,
+                () -> Future.succeededFuture(snapshot.service(name)),
+                filter -> catalog.query(name, filter),
+                view -> send(
+                        context,
+                        lookups,
+                        ResponseBodies.service(view, all),
+                        incomplete || table.snapshot().isIncomplete(name)));
     }
 
     private static boolean isStream(RoutingContext context) {
@@ -262,6 +304,7 @@ public final class DiscoveryRoutes {
             RoutingContext context,
             EventEncoder<T> encoder,
             String title,
+            BooleanSupplier incomplete,
             Function<BiConsumer<T, Boolean>, Subscription> subscribe) {
         if (context.request().getParam("filter") != null) {
             Problem.badRequest("event streams do not support filters").send(context);
@@ -273,7 +316,7 @@ public final class DiscoveryRoutes {
                     .send(context);
             return;
         }
-        new EventStream<>(context, table, encoder, limits.heartbeatMs(), streams::decrementAndGet)
+        new EventStream<>(context, table, incomplete, encoder, limits.heartbeatMs(), streams::decrementAndGet)
                 .open(title, subscribe);
     }
 

@@ -1,7 +1,12 @@
 package dev.rollcall.agent.http.discovery;
 
+import dev.rollcall.agent.config.HeapShares;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.json.JsonObject;
+import java.lang.ref.WeakReference;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 final class EventEncoder<T> {
     /** Age of a state while the store is available. */
     static final long CURRENT = -1;
+
+    /** Longer events are encoded for each stream, part by part. */
+    private static final long MAX_SHARED_BYTES = HeapShares.ofThisProcess().sharedEventBytes();
 
     private final String name;
     private final Content<T> content;
@@ -27,20 +35,36 @@ final class EventEncoder<T> {
          * @param reset whether the state was loaded again, so that changes before it may have been missed
          */
         @Nullable
-        JsonObject data(@Nullable T lastSent, T state, boolean reset);
+        ListBody<?> data(@Nullable T lastSent, T state, boolean reset);
     }
 
-    /** @param bytes null if nothing has changed for a client that has received {@code before} */
-    private record Event<T>(
-            @Nullable T before,
-            T state,
-            boolean reset,
-            long ageSeconds,
-            @Nullable Buffer bytes) {
+    /**
+     * What a client is told about the age and the completeness of a state.
+     *
+     * @param ageSeconds time since the store was last available, or {@link #CURRENT}
+     */
+    record Quality(long ageSeconds, boolean incomplete) {
+        boolean isLike(Quality other) {
+            return (ageSeconds == CURRENT) == (other.ageSeconds == CURRENT) && incomplete == other.incomplete;
+        }
+    }
 
-        @SuppressWarnings("ReferenceEquality") // unchanged states are identical objects
-        boolean isFor(@Nullable T lastSent, T next, boolean afterReset, long age) {
-            return before == lastSent && state == next && reset == afterReset && ageSeconds == age;
+    /**
+     * Does not keep its states in memory.
+     *
+     * @param before null for a client without a state
+     * @param parts none if nothing has changed for a client that has received {@code before}; null if they are too long
+     */
+    private record Event<T>(
+            @Nullable WeakReference<T> before,
+            WeakReference<T> state,
+            boolean reset,
+            Quality quality,
+            @Nullable List<Buffer> parts) {
+
+        boolean isFor(@Nullable T lastSent, T next, boolean afterReset, Quality now) {
+            boolean sameStart = before == null ? lastSent == null : lastSent != null && before.refersTo(lastSent);
+            return sameStart && state.refersTo(next) && reset == afterReset && quality.equals(now);
         }
     }
 
@@ -51,26 +75,43 @@ final class EventEncoder<T> {
     }
 
     /**
-     * Returns the event that notifies a client of a state, or null if it shows the same as the last one. The parameters are
-     * those of {@link Content#data}.
-     *
-     * @param ageSeconds time since the store was last available, or {@link #CURRENT}
+     * Returns the parts of the event that notifies a client of a state; none if it shows the same as the last one. The other
+     * parameters are those of {@link Content#data}.
      */
-    @Nullable
-    Buffer event(@Nullable T lastSent, T state, boolean reset, long ageSeconds) {
+    Iterator<Buffer> event(@Nullable T lastSent, T state, boolean reset, Quality quality) {
         Event<T> event = last;
-        if (event == null || !event.isFor(lastSent, state, reset, ageSeconds)) {
-            JsonObject data = content.data(lastSent, state, reset);
-            event = new Event<>(lastSent, state, reset, ageSeconds, data == null ? null : encode(data, ageSeconds));
+        if (event == null || !event.isFor(lastSent, state, reset, quality)) {
+            event = new Event<>(
+                    lastSent == null ? null : new WeakReference<>(lastSent),
+                    new WeakReference<>(state),
+                    reset,
+                    quality,
+                    shared(encode(lastSent, state, reset, quality)));
             last = event;
         }
-        return event.bytes();
+        List<Buffer> parts = event.parts();
+        return parts == null ? encode(lastSent, state, reset, quality) : parts.iterator();
     }
 
-    private Buffer encode(JsonObject data, long ageSeconds) {
-        if (ageSeconds != CURRENT) {
-            data.put("stale", true).put("age", ageSeconds);
+    private static @Nullable List<Buffer> shared(Iterator<Buffer> encoded) {
+        List<Buffer> parts = new ArrayList<>();
+        for (long bytes = 0; encoded.hasNext() && bytes < MAX_SHARED_BYTES; ) {
+            Buffer part = encoded.next();
+            parts.add(part);
+            bytes += part.length();
         }
-        return Buffer.buffer("event: " + name + "\nid: " + data.getLong("index") + "\ndata: " + data.encode() + "\n\n");
+        return encoded.hasNext() ? null : parts;
+    }
+
+    private Iterator<Buffer> encode(@Nullable T lastSent, T state, boolean reset, Quality quality) {
+        ListBody<?> data = content.data(lastSent, state, reset);
+        if (data == null) {
+            return Collections.emptyIterator();
+        }
+        if (quality.ageSeconds() != CURRENT) {
+            data.put("stale", true).put("age", quality.ageSeconds());
+        }
+        return data.incomplete(quality.incomplete())
+                .parts("event: " + name + "\nid: " + data.before().getLong("index") + "\ndata: ", "\n\n");
     }
 }

@@ -1,13 +1,18 @@
 package dev.rollcall.agent.http.discovery;
 
 import dev.rollcall.agent.http.ClientDisconnect;
+import dev.rollcall.agent.http.body.PacedResponse;
+import dev.rollcall.agent.http.discovery.EventEncoder.Quality;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.Subscription;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.RoutingContext;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -26,26 +31,41 @@ final class EventStream<T> {
 
     private final RoutingContext context;
     private final HttpServerResponse response;
+    private final PacedResponse paced;
     private final EndpointTable table;
+    private final BooleanSupplier incomplete;
     private final EventEncoder<T> encoder;
     private final long heartbeatMs;
     private final Runnable onEnd;
     private @Nullable T unsent;
     private boolean unsentReset;
     private @Nullable T lastSent;
-    private boolean lastStale;
+    private Quality lastQuality = new Quality(EventEncoder.CURRENT, false);
+    /** The rest of the event that is being sent. */
+    private Iterator<Buffer> parts = Collections.emptyIterator();
+
     private @Nullable Subscription subscription;
     private long heartbeat = -1;
     private int stalledHeartbeats;
     private boolean writing;
     private boolean ended;
 
-    /** @param onEnd runs once, when the stream has ended */
+    /**
+     * @param incomplete whether the table may lack instances that the stream would show
+     * @param onEnd runs once, when the stream has ended
+     */
     EventStream(
-            RoutingContext context, EndpointTable table, EventEncoder<T> encoder, long heartbeatMs, Runnable onEnd) {
+            RoutingContext context,
+            EndpointTable table,
+            BooleanSupplier incomplete,
+            EventEncoder<T> encoder,
+            long heartbeatMs,
+            Runnable onEnd) {
         this.context = context;
         this.response = context.response();
+        this.paced = new PacedResponse(context.request());
         this.table = table;
+        this.incomplete = incomplete;
         this.encoder = encoder;
         this.heartbeatMs = heartbeatMs;
         this.onEnd = onEnd;
@@ -75,32 +95,47 @@ final class EventStream<T> {
     }
 
     private void send() {
+        if (!ended && !writing && (unsent != null || parts.hasNext())) {
+            writing = true;
+            paced.whenWritable(this::writeNextPart);
+        }
+    }
+
+    private void writeNextPart() {
         T state = unsent;
-        if (state == null || ended || writing) {
-            return;
+        if (state != null && !ended && !parts.hasNext()) {
+            Quality quality = quality();
+            parts = encoder.event(quality.isLike(lastQuality) ? lastSent : null, state, unsentReset, quality);
+            unsent = null;
+            unsentReset = false;
+            if (parts.hasNext()) {
+                lastSent = state;
+                lastQuality = quality;
+            }
         }
-        boolean reset = unsentReset;
-        unsent = null;
-        unsentReset = false;
-        boolean stale = table.isOutdated();
-        Buffer event = encoder.event(
-                stale == lastStale ? lastSent : null,
-                state,
-                reset,
-                stale ? table.ageMs() / 1_000 : EventEncoder.CURRENT);
-        if (event != null) {
-            lastSent = state;
-            lastStale = stale;
-            write(event);
+        writing = false;
+        if (parts.hasNext()) {
+            write(parts.next());
         }
+    }
+
+    private Quality quality() {
+        return new Quality(
+                table.isOutdated() ? table.ageMs() / 1_000 : EventEncoder.CURRENT, incomplete.getAsBoolean());
     }
 
     private void write(Buffer text) {
         writing = true;
-        response.write(text).onSuccess(ignored -> {
-            writing = false;
+        paced.write(text).onSuccess(ignored -> {
             stalledHeartbeats = 0;
-            send();
+            if (parts.hasNext()) {
+                // A task of its own, so that other requests are served in between.
+                context.vertx().runOnContext(task -> paced.whenWritable(this::writeNextPart));
+            } else {
+                parts = Collections.emptyIterator();
+                writing = false;
+                send();
+            }
         });
     }
 
@@ -108,7 +143,7 @@ final class EventStream<T> {
         if (ended) {
             return;
         }
-        if (!writing && lastSent != null && table.isOutdated() != lastStale) {
+        if (!writing && lastSent != null && !quality().isLike(lastQuality)) {
             unsent = lastSent;
             send();
         } else if (!writing) {
@@ -124,6 +159,7 @@ final class EventStream<T> {
             return;
         }
         ended = true;
+        parts = Collections.emptyIterator();
         context.vertx().cancelTimer(heartbeat);
         if (subscription != null) {
             subscription.close();

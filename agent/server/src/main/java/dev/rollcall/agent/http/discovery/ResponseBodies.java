@@ -24,21 +24,31 @@ import org.jspecify.annotations.Nullable;
 final class ResponseBodies {
     private ResponseBodies() {}
 
-    static JsonObject services(Selection selection) {
-        JsonArray services = new JsonArray();
-        for (ServiceView view : selection.services()) {
-            JsonObject service = new JsonObject()
-                    .put("name", view.name())
-                    .put("index", view.index())
-                    .put("endpoints", view.endpoints().size())
-                    .put("instances", view.instances().size())
-                    .put("statuses", statuses(view));
-            if (view.isProtected()) {
-                service.put("protected", true).put("suspects", view.suspects());
-            }
-            services.add(service);
-        }
-        return new JsonObject().put("index", selection.index()).put("services", services);
+    static ListBody<ServiceView> services(Selection selection) {
+        return new ListBody<>(
+                JsonObject.of("index", selection.index()), "services", selection.services(), ResponseBodies::summary);
+    }
+
+    private static JsonObject summary(ServiceView view) {
+        JsonObject service = new JsonObject()
+                .put("name", view.name())
+                .put("index", view.index())
+                .put("endpoints", view.endpoints().size())
+                .put("instances", view.instances().size())
+                .put("statuses", statuses(view));
+        return view.isProtected() ? service.put("protected", true).put("suspects", view.suspects()) : service;
+    }
+
+    /** Returns the complete records of the instances of all selected services. */
+    static ListBody<Instance> instances(Selection selection) {
+        return new ListBody<>(
+                JsonObject.of("index", selection.index()), "instances", allOf(selection), InstanceRecord::encode);
+    }
+
+    static List<Instance> allOf(Selection selection) {
+        return selection.services().stream()
+                .flatMap(view -> view.instances().stream())
+                .toList();
     }
 
     /** Returns the number of instances in each status that occurs. */
@@ -55,7 +65,7 @@ final class ResponseBodies {
      * instances; null if there are none. Without such a list, returns all services as a {@code reset}.
      */
     @SuppressWarnings("ReferenceEquality") // unchanged views are identical objects
-    static @Nullable JsonObject changes(@Nullable TableSnapshot lastSent, TableSnapshot snapshot, boolean reset) {
+    static @Nullable ListBody<?> changes(@Nullable TableSnapshot lastSent, TableSnapshot snapshot, boolean reset) {
         Map<String, ServiceView> known = new HashMap<>();
         if (lastSent != null) {
             lastSent.services().forEach(view -> known.put(view.name(), view));
@@ -78,7 +88,7 @@ final class ResponseBodies {
      * Returns one service as the data of an event, or null if a client that has {@code lastSent} sees no difference. After a
      * reset a changed index is sent as well, because it may have decreased.
      */
-    static @Nullable JsonObject update(@Nullable ServiceView lastSent, ServiceView view, boolean reset, boolean all) {
+    static @Nullable ListBody<?> update(@Nullable ServiceView lastSent, ServiceView view, boolean reset, boolean all) {
         boolean same = lastSent != null
                 && !(reset && lastSent.index() != view.index())
                 && published(lastSent, all).equals(published(view, all));
@@ -86,16 +96,14 @@ final class ResponseBodies {
     }
 
     /** Returns one service with the public records of its endpoints, or with the complete records of all instances. */
-    static JsonObject service(ServiceView view, boolean all) {
+    static ListBody<Instance> service(ServiceView view, boolean all) {
         JsonObject response = new JsonObject().put("service", view.name()).put("index", view.index());
         if (view.isProtected()) {
             response.put("protected", true);
         }
-        JsonArray records = new JsonArray();
-        for (Instance instance : visibleInstances(view, all)) {
-            records.add(all ? InstanceRecord.encode(instance) : InstanceRecord.publicView(instance));
-        }
-        return response.put(all ? "instances" : "endpoints", records);
+        return all
+                ? new ListBody<>(response, "instances", view.instances(), InstanceRecord::encode)
+                : new ListBody<>(response, "endpoints", view.endpoints(), InstanceRecord::publicView);
     }
 
     private static List<Instance> published(ServiceView view, boolean all) {

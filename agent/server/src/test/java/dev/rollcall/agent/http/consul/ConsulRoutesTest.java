@@ -189,4 +189,19 @@ class ConsulRoutesTest {
         assertEquals(405, method.status());
         assertEquals("OPTIONS,GET", method.headers().get("Allow"));
     }
+
+    @Test
+    void listsThatTheLimitInBytesHasCutSaySo() {
+        try (ConsulFixture small = new ConsulFixture()) {
+            small.put("web", "w1", Status.PASSING);
+            small.registry.table().withMaxBytes(5_000);
+            String large = "{\"Name\":\"big\",\"Tags\":[\"" + "x".repeat(10_000) + "\"]}";
+            assertEquals(200, small.put("/v1/agent/service/register", large).status());
+            Await.until(
+                    "big is left out", () -> small.get("/v1/health/service/big").status() == 503);
+
+            assertEquals("true", small.get("/v1/catalog/services").headers().get("X-Rollcall-Incomplete"));
+            assertEquals(false, small.get("/v1/health/service/web").headers().contains("X-Rollcall-Incomplete"));
+        }
+    }
 }

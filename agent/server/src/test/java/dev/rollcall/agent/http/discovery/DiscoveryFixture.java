@@ -121,20 +121,31 @@ final class DiscoveryFixture implements AutoCloseable {
 
     void put(String service, String id, Status status, Map<String, String> meta) {
         Instance instance = instance(service, id, status, meta);
-        write(new Put(
+        Put put = new Put(
                 InstanceRecord.instanceKey(service, id),
                 InstanceRecord.encode(instance).encode(),
-                0));
-        Await.until(
-                "the table contains the instance",
-                () -> registry.table().snapshot().service(service).instances().contains(instance));
+                0);
+        long revision =
+                Await.value(store.txn(List.of(), List.of(put), List.of())).revision();
+        Await.value(registry.table().awaitRevision(revision, 30_000));
+    }
+
+    /** Writes an instance with 40 KB of metadata, which the table may leave out. */
+    void putLarge(String service, String id) {
+        put(service, id, Status.PASSING, Map.of("text", "x".repeat(40_000)));
     }
 
     /** Registers healthy instances under one lease. */
     void registerWithLease(String service, String... ids) {
         lease = Await.value(store.grant(60)).leaseId();
         for (String id : ids) {
-            Instance instance = instance(service, id, Status.PASSING, Map.of());
+            int port = Await.value(vertx.createNetServer()
+                            .connectHandler(socket -> socket.close())
+                            .listen(0, "127.0.0.1"))
+                    .actualPort();
+            Instance instance = Instance.builder(service, id, new AgentIdentity("x", 1))
+                    .address("127.0.0.1", port)
+                    .build();
             write(new Put(
                     InstanceRecord.instanceKey(service, id),
                     InstanceRecord.encode(instance).encode(),

@@ -119,8 +119,8 @@ class DiscoveryRoutesTest {
     @Test
     void limitsConcurrentInstanceLists() throws IOException {
         agent.start();
-        for (int i = 0; i < 16; i++) {
-            agent.put("long", "i" + i, Status.PASSING, Map.of("text", "x".repeat(1_000_000)));
+        for (int i = 0; i < 64; i++) {
+            agent.put("long", "i" + i, Status.PASSING, Map.of("text", "\u4e16".repeat(60_000)));
         }
         List<Socket> silent = new ArrayList<>();
         try {
@@ -140,7 +140,7 @@ class DiscoveryRoutesTest {
             }
         }
         Await.until("all transfers are aborted", () -> agent.routes.openLists() == 0);
-        assertEquals(17, ids(agent.get("/v1/instances")).size());
+        assertEquals(65, ids(agent.get("/v1/instances")).size());
     }
 
     @Test
@@ -389,5 +389,37 @@ class DiscoveryRoutesTest {
         assertEquals(status, response.json().getInteger("status"));
         assertFalse(response.json().getString("detail").isEmpty());
         return response;
+    }
+
+    @Test
+    void bodyThatCurlDeclaresAsFormIsReadAsJson() {
+        Map<String, String> form = Map.of("Content-Type", "application/x-www-form-urlencoded");
+        agent.start();
+        Buffer large = Buffer.buffer("{\"undo\":true" + " ".repeat(10_000) + "}");
+        assertEquals(
+                200, agent.send(HttpMethod.POST, "/v1/agent/drain", form, large).status());
+        Buffer percent = Buffer.buffer("{\"service\":\"50%\"}");
+        assertEquals(
+                404,
+                agent.send(HttpMethod.POST, "/v1/agent/drain", form, percent).status());
+        assertEquals(
+                200,
+                agent.send(HttpMethod.POST, "/v1/services/web/confirm", form, percent)
+                        .status());
+    }
+
+    @Test
+    void listsThatTheLimitInBytesHasCutSaySo() {
+        agent.registry.table().withMaxBytes(20_000);
+        agent.start().put("orders", "o1", Status.PASSING);
+        agent.putLarge("orders", "o2");
+        agent.putLarge("big", "b1");
+
+        for (String path : List.of("/v1/services", "/v1/instances", "/v1/services/orders")) {
+            assertEquals(true, agent.get(path).json().getBoolean("incomplete"), path);
+        }
+        assertEquals("true", agent.get("/v1/prometheus/targets").headers().get("X-Rollcall-Incomplete"));
+        assertEquals(false, agent.get("/v1/services/payments").json().containsKey("incomplete"));
+        problem(503, agent.get("/v1/services/big"));
     }
 }

@@ -105,6 +105,18 @@ class EventStreamTest {
     }
 
     @Test
+    void longEventIsSentInPartsAndSaysIfItIsCut() {
+        agent.registry.table().withMaxBytes(200_000);
+        Reader reader = open(HttpVersion.HTTP_1_1, "/v1/services/orders");
+        assertFalse(reader.data(0).containsKey("incomplete"));
+        for (int i = 0; i < 6; i++) {
+            agent.putLarge("orders", "large" + i);
+        }
+        Await.until("the list is cut", () -> reader.last().getBoolean("incomplete", false));
+        assertEquals(5, reader.last().getJsonArray("endpoints").size());
+    }
+
+    @Test
     void listOfServicesIsFollowedByChanges() {
         Reader reader = open(HttpVersion.HTTP_1_1, "/v1/services");
         assertEquals("event: services", reader.event(0).lines().findFirst().orElseThrow());

@@ -1,6 +1,8 @@
 package dev.rollcall.agent.http.consul.common;
 
 import dev.rollcall.agent.http.ClientDisconnect;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpVersion;
 import io.vertx.ext.web.RoutingContext;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -30,10 +32,22 @@ public final class WaitingRequests {
             BooleanSupplier isDue,
             Runnable respond) {
         if (!limit.acquire()) {
-            ConsulResponse.error(context, 429, limit.error());
+            refuse(context);
             return;
         }
         new Waiter(context, isDue, respond).start(timeoutMs, subscribe);
+    }
+
+    /** Closes the connection as well, because the few that are left are needed for other requests. */
+    private void refuse(RoutingContext context) {
+        boolean close = context.request().version() != HttpVersion.HTTP_2;
+        if (close) {
+            context.response().putHeader(HttpHeaders.CONNECTION, HttpHeaders.CLOSE);
+        }
+        ConsulResponse.error(context, 429, limit.error());
+        if (close) {
+            context.request().connection().close();
+        }
     }
 
     /** A waiting request. Confined to its event loop. */

@@ -1,0 +1,44 @@
+package dev.rollcall.agent.http.body;
+
+import dev.rollcall.agent.grpc.ClientConnections;
+import dev.rollcall.agent.grpc.ClientMemory;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpVersion;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes the parts of a response within the memory that all clients may leave unread. One change can wake thousands of them.
+ * Confined to the event loop of its request.
+ */
+public final class PacedResponse {
+    private final HttpServerRequest request;
+    private final @Nullable ClientMemory memory;
+
+    public PacedResponse(HttpServerRequest request) {
+        this.request = request;
+        this.memory = ClientConnections.memoryOf(request);
+    }
+
+    /** Runs a task that encodes and writes a part, at once if there is memory or the client is gone. */
+    public void whenWritable(Runnable task) {
+        if (memory == null || request.response().closed() || memory.isAvailable()) {
+            task.run();
+        } else {
+            memory.whenAvailable(() -> whenWritable(task));
+        }
+    }
+
+    /** Writes a part that is not the whole body. */
+    public Future<Void> write(Buffer part) {
+        ClientMemory account = memory;
+        if (account == null || request.version() != HttpVersion.HTTP_2) {
+            return request.response().write(part);
+        }
+        // The connection does not count what waits for the window of its stream.
+        Future<Void> written = request.response().write(part);
+        account.hold(part.length());
+        return written.onComplete(done -> account.release(part.length()));
+    }
+}

@@ -1,0 +1,42 @@
+package dev.rollcall.agent.http.discovery;
+
+import dev.rollcall.agent.http.ListResponses;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonObject;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * A JSON object with one list, which can be too long to be encoded at once.
+ *
+ * @param before the fields before the list; at least one
+ * @param field name of the list
+ * @param after the fields after the list, to which the caller can add
+ */
+record ListBody<T>(JsonObject before, String field, List<T> elements, Function<T, JsonObject> json, JsonObject after) {
+    ListBody(JsonObject before, String field, List<T> elements, Function<T, JsonObject> json) {
+        this(before, field, elements, json, new JsonObject());
+    }
+
+    /** Adds a field after the list. */
+    ListBody<T> put(String name, Object value) {
+        after.put(name, value);
+        return this;
+    }
+
+    /** Says that the list may lack elements, if it does. */
+    ListBody<T> incomplete(boolean incomplete) {
+        return incomplete ? put("incomplete", true) : this;
+    }
+
+    /** Returns the parts of the object between two texts. */
+    Iterator<Buffer> parts(String prefix, String suffix) {
+        String head = before.encode();
+        return new ListResponses.Format<T>(
+                        prefix + head.substring(0, head.length() - 1) + ",\"" + field + "\":[",
+                        element -> json.apply(element).encode(),
+                        (after.isEmpty() ? "]}" : "]," + after.encode().substring(1)) + suffix)
+                .parts(elements.iterator());
+    }
+}
