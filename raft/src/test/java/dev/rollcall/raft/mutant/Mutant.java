@@ -1,13 +1,9 @@
 package dev.rollcall.raft.mutant;
 
-import dev.rollcall.raft.core.Raft;
-import dev.rollcall.raft.sim.SeedRun;
+import java.io.File;
 import java.io.IOException;
 import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import java.net.MalformedURLException;
-import java.net.URI;
-import java.net.URISyntaxException;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
@@ -30,11 +26,11 @@ import javax.tools.ToolProvider;
  * @param seeds maximum number of seeds
  * @param patches changes to the sources
  */
-record Mutant(String name, String what, int seeds, List<Patch> patches) {
+public record Mutant(String name, String what, int seeds, List<Patch> patches) {
     private static final String LIMIT = "seeds: ";
 
-    /** Returns all mutants, by name. */
-    static List<Mutant> all() throws IOException {
+    /** Returns all mutants of the module under test, by name. */
+    public static List<Mutant> all() throws IOException {
         try (Stream<Path> files = Files.list(module().resolve("src/test/mutants"))) {
             List<Mutant> mutants = new ArrayList<>();
             for (Path file : files.sorted().toList()) {
@@ -66,7 +62,7 @@ record Mutant(String name, String what, int seeds, List<Patch> patches) {
     }
 
     /** Applies the patches to copies of the source files and compiles them against the unchanged classes. */
-    void compileInto(Path directory) throws IOException, Patch.DoesNotApply {
+    public void compileInto(Path directory) throws IOException, Patch.DoesNotApply {
         List<Path> sources = new ArrayList<>();
         for (Patch patch : patches) {
             Path original = module().resolveSibling(patch.path());
@@ -91,46 +87,30 @@ record Mutant(String name, String what, int seeds, List<Patch> patches) {
         }
     }
 
-    /** Loads the simulator with the compiled mutant in a new class loader that shares only the JDK. */
-    static LongConsumer simulator(Path directory) throws ReflectiveOperationException {
-        URL[] urls = {
-            url(directory.resolve("classes").toUri()), locationOf(Raft.class), locationOf(SeedRun.class),
-        };
+    /**
+     * Loads a simulator with the compiled mutant in a new class loader that shares only the JDK.
+     *
+     * @param seedRun runs one seed
+     */
+    public static LongConsumer simulator(Path directory, Class<? extends LongConsumer> seedRun)
+            throws ReflectiveOperationException, MalformedURLException {
+        List<URL> urls =
+                new ArrayList<>(List.of(directory.resolve("classes").toUri().toURL()));
+        for (String entry : classPath().split(File.pathSeparator, -1)) {
+            urls.add(Path.of(entry).toUri().toURL());
+        }
         // Not closed, because classes are loaded during the runs.
-        URLClassLoader loader = new URLClassLoader(urls, ClassLoader.getPlatformClassLoader());
-        return (LongConsumer) loader.loadClass(SeedRun.class.getName())
-                .getDeclaredConstructor()
-                .newInstance();
+        URLClassLoader loader = new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
+        return (LongConsumer)
+                loader.loadClass(seedRun.getName()).getDeclaredConstructor().newInstance();
     }
 
     private static String classPath() {
-        return System.getProperty("java.class.path")
-                + java.io.File.pathSeparator
-                + Path.of(uri(locationOf(Raft.class)));
+        return System.getProperty("java.class.path");
     }
 
-    /** Directory of this module. */
+    /** Directory of the module under test. */
     private static Path module() {
         return Path.of(System.getProperty("basedir", "")).toAbsolutePath();
-    }
-
-    private static URL locationOf(Class<?> type) {
-        return type.getProtectionDomain().getCodeSource().getLocation();
-    }
-
-    private static URL url(URI uri) {
-        try {
-            return uri.toURL();
-        } catch (MalformedURLException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    private static URI uri(URL url) {
-        try {
-            return url.toURI();
-        } catch (URISyntaxException e) {
-            throw new IllegalStateException(e);
-        }
     }
 }

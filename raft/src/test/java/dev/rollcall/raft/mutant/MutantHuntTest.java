@@ -2,6 +2,7 @@ package dev.rollcall.raft.mutant;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.raft.sim.SeedRun;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -94,7 +95,7 @@ class MutantHuntTest {
     private Outcome run(Mutant mutant) throws Exception {
         Path at = directory.resolve(mutant.name());
         mutant.compileInto(at);
-        LongConsumer simulator = Mutant.simulator(at);
+        LongConsumer simulator = Mutant.simulator(at, SeedRun.class);
         long first = Long.getLong("mutant.from", 1);
         long began = cpuNanos();
         for (int i = 0; i < mutant.seeds(); i++) {

@@ -3,6 +3,7 @@ package dev.rollcall.raft.mutant;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
+import dev.rollcall.raft.sim.SeedRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +38,7 @@ class MutantsTest {
     @Test
     void unmodifiedCodePasses() throws Exception {
         Files.createDirectories(directory.resolve("classes"));
-        LongConsumer simulator = Mutant.simulator(directory);
+        LongConsumer simulator = Mutant.simulator(directory, SeedRun.class);
         simulator.accept(1);
     }
 }

@@ -10,13 +10,13 @@ import java.util.List;
  * @param path path of the file, relative to the repository
  * @param hunks hunks in order
  */
-record Patch(String path, List<Hunk> hunks) {
+public record Patch(String path, List<Hunk> hunks) {
 
     /** Old lines with their context, and the lines that replace them. */
     record Hunk(List<String> before, List<String> after) {}
 
     /** The patch does not match the source file. */
-    static final class DoesNotApply extends Exception {
+    public static final class DoesNotApply extends Exception {
         DoesNotApply(String message) {
             super(message);
         }

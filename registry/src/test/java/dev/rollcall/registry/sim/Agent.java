@@ -1,0 +1,84 @@
+package dev.rollcall.registry.sim;
+
+import dev.rollcall.registry.check.CheckResult;
+import dev.rollcall.registry.check.Probe;
+import dev.rollcall.registry.check.Probes;
+import dev.rollcall.registry.history.History;
+import dev.rollcall.registry.local.LocalServices;
+import dev.rollcall.registry.local.LocalServicesOptions;
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.port.HostLookup;
+import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.table.EndpointTable;
+import io.vertx.core.Promise;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/** One run of an agent: the product's registration, checks, table and history, connected as in the server. */
+final class Agent {
+    final SimulatedProcess process;
+    final StoreLink link;
+    final EndpointTable table;
+    final LocalServices services;
+    final History history;
+
+    private final World world;
+    private final Host host;
+    private final List<Probes> probes = new ArrayList<>();
+
+    Agent(World world, Host host) {
+        this.world = world;
+        this.host = host;
+        ListInvariants invariants = new ListInvariants(world, host.name);
+        process = new SimulatedProcess(world.events, world.random.split(), () -> invariants.check(table()));
+        link = new StoreLink(world.events, world.random.split(), world.store, process, host::writing);
+        EventLoopExecutor loop = new EventLoopExecutor(world.vertx, process);
+        KeyValue store = link.keyValue();
+        table = EndpointTable.withProtection(loop, store, this::probes);
+        services = new LocalServices(
+                loop,
+                store,
+                this::probes,
+                new AgentIdentity(host.name, process.currentTimeMillis()),
+                table,
+                new LocalServicesOptions(host.configured(), Duration.ofSeconds(1), host.savedServices(), false));
+        history = new History(loop, store, host.name, world.random.nextBoolean(), table);
+    }
+
+    private EndpointTable table() {
+        return table;
+    }
+
+    void start() {
+        table.start();
+        services.start();
+        history.start();
+        history.restoreLosses(table);
+        // Only the suspects of services that clients use are probed.
+        table.subscribe(World.SERVICES.get(world.random.nextInt(World.SERVICES.size())), (view, reset) -> {});
+    }
+
+    void kill() {
+        process.kill();
+        link.silenceWatches(0);
+        probes.forEach(Probes::close);
+    }
+
+    private Probes probes(EventLoopExecutor loop) {
+        Probes simulated = new Probes(loop, HostLookup.system(world.vertx)) {
+            @Override
+            public Probe of(CheckDefinition check) {
+                return () -> {
+                    Promise<CheckResult> result = Promise.promise();
+                    process.deliver(1, () -> result.complete(world.connect(host, check)));
+                    return result.future();
+                };
+            }
+        };
+        probes.add(simulated);
+        return simulated;
+    }
+}

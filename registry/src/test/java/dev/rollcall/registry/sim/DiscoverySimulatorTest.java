@@ -1,0 +1,45 @@
+package dev.rollcall.registry.sim;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.EnumSet;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Simulates discovery with faults. {@code -Dsim.seed=} selects a seed. New seeds derive from {@code -Dtest.seed}: a few,
+ * or as many as fit into {@code -Dsim.minutes=}.
+ */
+class DiscoverySimulatorTest {
+    private static final int FEW_SEEDS = 8;
+
+    @Test
+    void pinnedSeedsProduceEveryFaultAndRepeat() {
+        Set<Faults.Kind> seen = EnumSet.noneOf(Faults.Kind.class);
+        long protectedLists = 0;
+        for (long seed = 1; seed <= 4; seed++) {
+            Simulation.Outcome outcome = SeedRun.run(seed);
+            assertEquals(outcome.trace(), SeedRun.run(seed).trace(), "two runs of seed " + seed + " differ");
+            seen.addAll(outcome.faults().keySet());
+            protectedLists += outcome.protectedLists();
+        }
+        assertEquals(EnumSet.allOf(Faults.Kind.class), seen);
+        assertTrue(protectedLists > 0, "no list had suspects");
+    }
+
+    @Test
+    void newSeeds() {
+        Long only = Long.getLong("sim.seed");
+        long first = only != null ? only : new SplittableRandom(Long.getLong("test.seed", 1)).nextLong() >>> 16;
+        long endNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(Long.getLong("sim.minutes", 0));
+        long events = 0;
+        int runs = 0;
+        do {
+            events += SeedRun.run(first + runs++).events();
+        } while (only == null && (runs < FEW_SEEDS || System.nanoTime() - endNanos < 0));
+        System.out.println("simulated " + runs + " seeds from " + first + ", with " + events + " events");
+    }
+}

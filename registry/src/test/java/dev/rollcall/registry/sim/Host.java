@@ -1,0 +1,199 @@
+package dev.rollcall.registry.sim;
+
+import dev.rollcall.registry.local.LocalServices;
+import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.port.KeyValue.Put;
+import dev.rollcall.registry.sim.App.Reason;
+import dev.rollcall.registry.sim.App.State;
+import io.vertx.core.Future;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** A machine with an address, applications and an agent. Keeps the model of each application up to date. */
+final class Host {
+    final String name;
+    final String address;
+    final List<App> apps;
+
+    @Nullable
+    Agent agent;
+
+    private final World world;
+    private Path savedServices;
+    private boolean cut;
+
+    Host(World world, String name, String address, List<App> apps) {
+        this.world = world;
+        this.name = name;
+        this.address = address;
+        this.apps = apps;
+        this.savedServices = world.newDirectory().resolve("services.json");
+    }
+
+    Path savedServices() {
+        return savedServices;
+    }
+
+    List<ServiceDefinition> configured() {
+        return apps.stream()
+                .filter(app -> app.configured)
+                .map(app -> app.definition(address))
+                .toList();
+    }
+
+    boolean isCut() {
+        return cut;
+    }
+
+    void setCut(boolean isCut) {
+        cut = isCut;
+        if (agent != null) {
+            agent.link.setCut(isCut);
+        }
+    }
+
+    void start() {
+        if (agent == null) {
+            world.trace(name + " starts at " + address + " with " + apps);
+            agent = new Agent(world, this);
+            agent.link.setCut(cut);
+            agent.start();
+            apps.forEach(app -> settle(app, Reason.UNREGISTERED));
+        }
+    }
+
+    void kill(boolean keepFiles) {
+        if (agent == null) {
+            return;
+        }
+        world.trace(name + (keepFiles ? " is killed" : " is killed and loses its files"));
+        agent.kill();
+        agent = null;
+        // The killed run still holds the lock of its directory, because it shares this JVM.
+        Path next = world.newDirectory().resolve(savedServices.getFileName());
+        try {
+            if (keepFiles && Files.exists(savedServices)) {
+                Files.copy(savedServices, next);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        savedServices = next;
+        for (App app : apps) {
+            app.calling = false;
+            if (!keepFiles) {
+                app.forgotten();
+                app.failedProbes = 0;
+            }
+        }
+    }
+
+    /** Calls the agent, to make a reason apply or end. Does nothing if the agent cannot take the call. */
+    void change(App app, Reason reason, boolean applies) {
+        boolean registered = app.reasons.get(Reason.UNREGISTERED) == State.NO;
+        switch (reason) {
+            case UNREGISTERED -> {
+                if (!app.configured && applies == registered) {
+                    call(
+                            app,
+                            reason,
+                            applies,
+                            services -> applies ? deregister(services, app) : register(services, app));
+                }
+            }
+            case FAILED_REPORT -> {
+                Status status = applies ? Status.CRITICAL : Status.PASSING;
+                if (registered && app.firstReport != null) {
+                    call(app, reason, applies, services -> services.report(app.service, app.id, App.CHECK, status, ""));
+                }
+            }
+            case FAILED_PROBES -> {
+                if (app.firstReport == null) {
+                    world.trace(app + (applies ? " closes its port" : " opens its port"));
+                    app.listening = !applies;
+                }
+            }
+            case MAINTENANCE -> {
+                if (registered) {
+                    call(app, reason, applies, services -> services.setMaintenance(app.service, app.id, applies, ""));
+                }
+            }
+            case DRAINED -> {
+                if (registered) {
+                    call(app, reason, applies, all -> applies ? all.drain(app.service) : all.undrain(app.service));
+                }
+            }
+        }
+    }
+
+    /** Makes the call that an application repeats after a failure, or makes when it starts. */
+    void settle(App app, Reason reason) {
+        if (app.reasons.get(reason) == State.UNKNOWN || reason == Reason.UNREGISTERED) {
+            change(app, reason, false);
+        }
+    }
+
+    private Future<Void> register(LocalServices services, App app) {
+        if (app.reasons.get(Reason.UNREGISTERED) == State.YES && app.firstReport != null) {
+            app.reasons.put(Reason.FAILED_REPORT, State.UNKNOWN);
+        }
+        return services.register(app.definition(address), false);
+    }
+
+    private static Future<Void> deregister(LocalServices services, App app) {
+        // If the call is interrupted, the agent may or may not have forgotten the rest.
+        app.reasons.replaceAll((reason, state) -> state == State.YES ? State.UNKNOWN : state);
+        app.reasons.put(Reason.FAILED_PROBES, State.NO);
+        app.failedProbes = 0;
+        if (app.firstReport != null) {
+            app.reasons.put(Reason.FAILED_REPORT, State.UNKNOWN);
+        }
+        return services.deregister(app.service, app.id);
+    }
+
+    private void call(App app, Reason reason, boolean applies, Function<LocalServices, Future<Void>> call) {
+        if (agent == null || agent.process.isPaused() || app.calling) {
+            return;
+        }
+        world.trace(app + " calls " + name + ": " + reason + " " + applies);
+        app.calling = true;
+        Future<Void> response = call.apply(agent.services);
+        app.reasons.put(reason, State.UNKNOWN);
+        response.onComplete(result -> {
+            app.calling = false;
+            world.trace(app + (result.succeeded() ? " has its response" : " got an error: " + result.cause()));
+            if (result.succeeded()) {
+                app.reasons.put(reason, applies ? State.YES : State.NO);
+            }
+        });
+    }
+
+    /** The agent has probed one of its applications. */
+    void probed(App app) {
+        app.failedProbes = app.listening ? 0 : app.failedProbes + 1;
+        boolean failed = app.failedProbes > CheckDefinition.DEFAULT_FALL;
+        app.reasons.put(Reason.FAILED_PROBES, failed ? State.YES : State.NO);
+    }
+
+    /** Invariant: an agent never sends traffic to an instance whose check failed, or that was taken out. */
+    void writing(Put put) {
+        Instance instance = SimulatedStore.decode(put.key(), put.value());
+        if (instance == null) {
+            return;
+        }
+        world.trace(name + " writes " + instance.service() + "/" + instance.id() + " as " + instance.status());
+        for (App app : apps) {
+            if (instance.isEndpoint() && app.key().equals(put.key()) && app.certainlyOut() != null) {
+                throw world.violation(name + " makes " + app + " an endpoint in spite of " + app.certainlyOut());
+            }
+        }
+    }
+}

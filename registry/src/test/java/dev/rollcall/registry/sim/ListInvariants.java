@@ -1,0 +1,80 @@
+package dev.rollcall.registry.sim;
+
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.TableSnapshot;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Checks the table of one run of an agent, after each of its tasks. */
+final class ListInvariants {
+    /** A change needs this long to reach an agent that has asked for it. */
+    private static final long IN_FLIGHT_MS = 3 * StoreLink.MAX_DELAY_MS;
+
+    private final World world;
+    private final String agent;
+    private Map<String, Status> statuses = Map.of();
+    private @Nullable TableSnapshot checked;
+    private long content;
+
+    ListInvariants(World world, String agent) {
+        this.world = world;
+        this.agent = agent;
+    }
+
+    static List<Instance> instances(TableSnapshot snapshot) {
+        return snapshot.services().stream()
+                .flatMap(view -> view.instances().stream())
+                .toList();
+    }
+
+    static String key(Instance instance) {
+        return InstanceRecord.instanceKey(instance.service(), instance.id());
+    }
+
+    void check(EndpointTable table) {
+        if (!table.ready().succeeded()) {
+            return;
+        }
+        if (!table.snapshot().equals(checked)) {
+            checked = table.snapshot();
+            List<Instance> instances = instances(checked);
+            content = SimulatedStore.digest(instances.stream());
+            checkSuspects(instances);
+        }
+        // A list is what the store contained at some time within the age that it reports.
+        long behindMs = world.store.msSince(content);
+        if (behindMs - IN_FLIGHT_MS > table.ageMs()) {
+            throw world.violation("the list of " + agent + " reports an age of " + table.ageMs() + " ms, but the store "
+                    + (behindMs == Long.MAX_VALUE ? "never had its content" : "had it " + behindMs + " ms ago"));
+        }
+    }
+
+    private void checkSuspects(List<Instance> instances) {
+        Map<String, Status> before = statuses;
+        statuses = new HashMap<>();
+        instances.forEach(instance -> statuses.put(key(instance), instance.status()));
+        world.protectedLists += statuses.containsValue(Status.SUSPECT) ? 1 : 0;
+        for (Instance suspect : instances) {
+            if (suspect.status() != Status.SUSPECT) {
+                continue;
+            }
+            Status last = before.get(key(suspect));
+            if (last == Status.CRITICAL || last == Status.DRAINING) {
+                throw world.violation(agent + " has made " + key(suspect) + " a suspect, which was " + last);
+            }
+            for (Instance other : instances) {
+                if (other.status() != Status.SUSPECT
+                        && !other.service().equals(suspect.service())
+                        && other.port() == suspect.port()
+                        && other.address().equals(suspect.address())) {
+                    throw world.violation(agent + " sends the traffic of " + key(suspect) + " to " + key(other));
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,127 @@
+package dev.rollcall.registry.sim;
+
+import dev.rollcall.registry.loop.Scheduler;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executor;
+import java.util.random.RandomGenerator;
+
+/** The event loop of one run of an agent, which can be paused and killed. Clocks keep running during a pause. */
+final class SimulatedProcess implements Scheduler {
+    private static final long FIRST_DAY_MS = 1_800_000_000_000L;
+
+    private final Events events;
+    private final SplittableRandom random;
+    private final Runnable afterTask;
+    private final long nanoOffset;
+    private final Set<Long> timers = new HashSet<>();
+    private final List<Runnable> heldBack = new ArrayList<>();
+    private long lastTimer;
+    private boolean paused;
+    private boolean killed;
+
+    SimulatedProcess(Events events, SplittableRandom random, Runnable afterTask) {
+        this.events = events;
+        this.random = random;
+        this.afterTask = afterTask;
+        this.nanoOffset = random.nextLong(-1L << 50, 1L << 50);
+    }
+
+    boolean isPaused() {
+        return paused;
+    }
+
+    boolean isKilled() {
+        return killed;
+    }
+
+    void pause() {
+        paused = true;
+    }
+
+    void resume() {
+        paused = false;
+        heldBack.forEach(this::run);
+        heldBack.clear();
+    }
+
+    void kill() {
+        killed = true;
+    }
+
+    /** Runs a task after a delay that may be 0, or when the pause ends. */
+    void deliver(long delayMs, Runnable task) {
+        events.after(delayMs, () -> {
+            if (paused) {
+                heldBack.add(task);
+            } else if (!killed) {
+                task.run();
+                afterTask.run();
+            }
+        });
+    }
+
+    @Override
+    public void run(Runnable task) {
+        deliver(0, task);
+    }
+
+    @Override
+    public long after(long delayMs, Runnable task) {
+        long id = ++lastTimer;
+        timers.add(id);
+        deliver(delayMs, () -> {
+            // As on Vert.x, a timer that has fired cannot be cancelled while its task waits for the loop.
+            if (timers.remove(id)) {
+                run(task);
+            }
+        });
+        return id;
+    }
+
+    @Override
+    public void cancel(long timerId) {
+        timers.remove(timerId);
+    }
+
+    @Override
+    public <T> Future<T> blocking(Callable<T> task) {
+        Promise<T> done = Promise.promise();
+        deliver(random.nextLong(1, 30), () -> {
+            T result;
+            try {
+                result = task.call();
+            } catch (Exception e) {
+                throw new AssertionError("a blocking task failed", e);
+            }
+            deliver(random.nextLong(5), () -> done.complete(result));
+        });
+        return done.future();
+    }
+
+    @Override
+    public Executor caller() {
+        return this::run;
+    }
+
+    @Override
+    public long nanoTime() {
+        return nanoOffset + events.nowMs() * 1_000_000;
+    }
+
+    @Override
+    public long currentTimeMillis() {
+        return FIRST_DAY_MS + events.nowMs();
+    }
+
+    @Override
+    public RandomGenerator random() {
+        return random;
+    }
+}

@@ -1,0 +1,138 @@
+package dev.rollcall.registry.sim;
+
+import dev.rollcall.registry.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.port.KeyValue.Pair;
+import io.vertx.core.Vertx;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The in-memory store, with leases that expire and a record of when it had which instances. */
+final class SimulatedStore {
+    private static final long LEASE_SCAN_MS = 500;
+
+    final InMemoryKeyValue keys;
+
+    private final Events events;
+    private final Map<Long, Long> ttlMs = new HashMap<>();
+    private final Map<Long, Long> deadlinesMs = new HashMap<>();
+    /** When the store last had the content with a {@link #digest}. */
+    private final Map<Long, Long> contentEndedMs = new HashMap<>();
+
+    private Map<Pair, Instance> decoded = new HashMap<>();
+    private SortedMap<String, Instance> instances = new TreeMap<>();
+    private long digest;
+    private long observedRevision;
+    private boolean down;
+
+    SimulatedStore(Vertx vertx, Events events) {
+        this.keys = new InMemoryKeyValue(vertx, () -> Runnable::run);
+        this.events = events;
+        expireLeases();
+    }
+
+    /** Identifies a set of instances. A suspect can hide the record of a starting instance, so both are left out. */
+    static long digest(Stream<Instance> instances) {
+        return instances
+                .filter(instance -> instance.status() != Status.SUSPECT && instance.status() != Status.STARTING)
+                .mapToLong(instance -> {
+                    long hash = String.join(
+                                    " ",
+                                    instance.service(),
+                                    instance.id(),
+                                    instance.hostPort(),
+                                    instance.status().text(),
+                                    instance.agent().toString())
+                            .hashCode();
+                    return hash * hash * 0x9E3779B97F4A7C15L + hash;
+                })
+                .sum();
+    }
+
+    static @Nullable Instance decode(String key, String value) {
+        try {
+            return key.startsWith(InstanceRecord.INSTANCES) ? InstanceRecord.decode(key, value) : null;
+        } catch (InvalidServiceException junk) {
+            return null;
+        }
+    }
+
+    /** The valid records, by key. */
+    SortedMap<String, Instance> instances() {
+        return instances;
+    }
+
+    /** Returns the time since the store had a content; 0 if it has it, {@link Long#MAX_VALUE} if it never had. */
+    long msSince(long content) {
+        Long endedMs = contentEndedMs.get(content);
+        return content == digest ? 0 : endedMs == null ? Long.MAX_VALUE : events.nowMs() - endedMs;
+    }
+
+    boolean isDown() {
+        return down;
+    }
+
+    /** A store that comes back gives each lease its full TTL, as a new leader does. */
+    void setDown(boolean isDown) {
+        down = isDown;
+        keys.down(isDown);
+        deadlinesMs.clear();
+    }
+
+    void restore(Runnable backup) {
+        keys.restore(backup);
+        deadlinesMs.clear();
+        observedRevision = -1;
+        observe();
+    }
+
+    void granted(long lease, long ttlSeconds) {
+        ttlMs.put(lease, ttlSeconds * 1_000);
+        renewed(lease);
+    }
+
+    void renewed(long lease) {
+        deadlinesMs.put(lease, events.nowMs() + ttlMs.getOrDefault(lease, 0L));
+    }
+
+    /** Takes note of a change of the content. */
+    void observe() {
+        if (down || keys.revision() == observedRevision) {
+            return;
+        }
+        observedRevision = keys.revision();
+        Map<Pair, Instance> before = decoded;
+        decoded = new HashMap<>();
+        instances = new TreeMap<>();
+        for (Pair pair : keys.list(InstanceRecord.INSTANCES).result().pairs()) {
+            Instance instance = before.containsKey(pair) ? before.get(pair) : decode(pair.key(), pair.value());
+            if (instance != null) {
+                decoded.put(pair, instance);
+                instances.put(pair.key(), instance);
+            }
+        }
+        contentEndedMs.put(digest, events.nowMs());
+        digest = digest(instances.values().stream());
+    }
+
+    private void expireLeases() {
+        for (long lease : down ? List.<Long>of() : keys.leases()) {
+            Long deadlineMs = deadlinesMs.get(lease);
+            if (deadlineMs == null) {
+                renewed(lease);
+            } else if (deadlineMs <= events.nowMs()) {
+                keys.expire(lease);
+                observe();
+            }
+        }
+        events.after(LEASE_SCAN_MS, this::expireLeases);
+    }
+}

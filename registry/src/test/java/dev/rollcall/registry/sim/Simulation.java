@@ -1,0 +1,131 @@
+package dev.rollcall.registry.sim;
+
+import dev.rollcall.registry.history.HistoryEvent;
+import dev.rollcall.registry.history.HistoryReader;
+import dev.rollcall.registry.history.InstanceChange;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.sim.App.Reason;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+
+/** One seed: 3 to 30 agents run through faults, and then have to agree with the store and with the applications. */
+final class Simulation {
+    /** After the last fault, every agent lists every healthy instance within this time. */
+    static final long CONVERGENCE_MS = 30_000;
+
+    private static final long FAULTS_MS = 120_000;
+    /** Frequent changes of an instance are recorded together, after up to this time. */
+    private static final long HISTORY_MS = 90_000;
+
+    private final World world;
+    private final Faults faults;
+
+    /** @param trace the faults, calls and writes */
+    record Outcome(long events, Map<Faults.Kind, Integer> faults, long protectedLists, List<String> trace) {}
+
+    Simulation(long seed, Vertx vertx, Path directory) {
+        world = new World(seed, vertx, directory);
+        faults = new Faults(world);
+    }
+
+    Outcome run() {
+        int hosts = world.random.nextInt(8) == 0 ? world.random.nextInt(11, 31) : world.random.nextInt(3, 11);
+        for (int i = 0; i < hosts; i++) {
+            world.hosts.add(world.newHost(i));
+        }
+        try {
+            world.hosts.forEach(Host::start);
+            settle();
+            faults.start();
+            world.events.run(FAULTS_MS);
+            faults.stop();
+            settle();
+            world.events.run(CONVERGENCE_MS);
+            world.hosts.forEach(this::checkConverged);
+            world.events.run(HISTORY_MS);
+            checkHistory();
+        } catch (RuntimeException e) {
+            throw (AssertionError) world.violation("an agent has thrown " + e).initCause(e);
+        } finally {
+            world.hosts.stream()
+                    .map(host -> host.agent)
+                    .filter(Objects::nonNull)
+                    .forEach(Agent::kill);
+        }
+        return new Outcome(world.events.created(), faults.injected(), world.protectedLists, world.trace());
+    }
+
+    /** Applications repeat the calls whose outcome they do not know, one each second. */
+    private void settle() {
+        List<Reason> reasons = List.of(Reason.values());
+        for (int second = 0; second < 3 * reasons.size(); second++) {
+            Reason reason = reasons.get(second % reasons.size());
+            world.events.after(
+                    second * 1_000L,
+                    () -> world.hosts.forEach(host -> host.apps.forEach(app -> host.settle(app, reason))));
+        }
+    }
+
+    private void checkConverged(Host host) {
+        Agent agent = Objects.requireNonNull(host.agent);
+        Map<String, Instance> listed = new TreeMap<>();
+        ListInvariants.instances(agent.table.snapshot())
+                .forEach(instance -> listed.put(ListInvariants.key(instance), instance));
+        for (Host owner : world.hosts) {
+            for (App app : owner.apps) {
+                Instance instance = listed.get(app.key());
+                Status status = instance == null ? null : instance.status();
+                boolean wrong = app.certainlyHealthy()
+                        ? instance == null || status != Status.PASSING || instance.port() != app.port
+                        : app.certainlyOut() != null && status == Status.PASSING;
+                if (wrong) {
+                    throw world.violation(host.name + " lists " + app + " as " + status + ": " + app.reasons);
+                }
+            }
+        }
+        Map<String, Instance> stored = new TreeMap<>(world.store.instances());
+        for (Instance instance : List.copyOf(listed.values())) {
+            String key = ListInvariants.key(instance);
+            if (instance.status() == Status.SUSPECT) {
+                listed.remove(key);
+                stored.computeIfPresent(key, (same, hidden) -> hidden.status() == Status.STARTING ? null : hidden);
+            } else if (world.hosts.stream().flatMap(any -> any.apps.stream()).noneMatch(app -> key.equals(app.key()))) {
+                throw world.violation(host.name + " lists " + key + ", which no host has");
+            }
+        }
+        if (!listed.equals(stored) || agent.table.isOutdated()) {
+            throw world.violation(host.name + " does not have a current list: " + listed + " instead of " + stored);
+        }
+    }
+
+    /** The last event of each instance in the history is its state in the store. */
+    private void checkHistory() {
+        HistoryReader reader =
+                Objects.requireNonNull(world.any(world.hosts).agent).history.reader();
+        Map<String, Instance> stored = world.store.instances();
+        Map<String, InstanceChange> last = new HashMap<>();
+        for (String service : World.SERVICES) {
+            Future<HistoryReader.Result> read = reader.read(new HistoryReader.Query(
+                    service, null, 0, Long.MAX_VALUE, Long.MAX_VALUE, HistoryReader.MAX_EVENTS));
+            world.events.run(5_000);
+            for (HistoryEvent event : read.result().events()) {
+                last.putIfAbsent(
+                        InstanceRecord.instanceKey(service, event.change().instance()), event.change());
+            }
+        }
+        stored.forEach((key, instance) -> {
+            InstanceChange change = last.get(key);
+            if (change == null || change.status() != instance.status()) {
+                throw world.violation(key + " is " + instance.status() + ", but its last event is " + change);
+            }
+        });
+    }
+}

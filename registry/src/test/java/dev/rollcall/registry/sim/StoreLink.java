@@ -1,0 +1,195 @@
+package dev.rollcall.registry.sim;
+
+import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValue.Grant;
+import dev.rollcall.registry.port.KeyValue.Put;
+import dev.rollcall.registry.port.KeyValue.Watch;
+import dev.rollcall.registry.port.KeyValue.WatchHandler;
+import dev.rollcall.registry.port.KeyValueException;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The network between one run of an agent and the store: it delays, reorders and loses calls, and cuts watches. */
+final class StoreLink {
+    /** Longest time that a message takes. */
+    static final long MAX_DELAY_MS = 300;
+    /** Time after which a connection notices that its peer is unreachable. */
+    private static final long KEEPALIVE_MS = 8_000;
+
+    private static final int UNAVAILABLE = 14;
+
+    private final Events events;
+    private final SplittableRandom random;
+    private final SimulatedStore store;
+    private final SimulatedProcess process;
+    private final Consumer<Put> onPut;
+    private final List<LinkedWatch> watches = new ArrayList<>();
+    private boolean cut;
+    private boolean losingResponses;
+
+    /** @param onPut is told what the agent writes, when it sends it */
+    StoreLink(
+            Events events,
+            SplittableRandom random,
+            SimulatedStore store,
+            SimulatedProcess process,
+            Consumer<Put> onPut) {
+        this.events = events;
+        this.random = random;
+        this.store = store;
+        this.process = process;
+        this.onPut = onPut;
+    }
+
+    KeyValue keyValue() {
+        return proxy(KeyValue.class, (link, method, arguments) -> {
+            if (method.getName().equals("scan")) {
+                return InvocationHandler.invokeDefault(link, method, arguments);
+            }
+            if (method.getReturnType() == Watch.class) {
+                return new LinkedWatch(method, arguments);
+            }
+            return call(method, arguments);
+        });
+    }
+
+    void setCut(boolean isCut) {
+        cut = isCut;
+        if (cut) {
+            silenceWatches(KEEPALIVE_MS);
+        }
+    }
+
+    void setLosingResponses(boolean losing) {
+        losingResponses = losing;
+    }
+
+    /** The open watches deliver nothing more, and end after a time. */
+    void silenceWatches(long endMs) {
+        List.copyOf(watches).forEach(watch -> watch.silence(endMs));
+    }
+
+    private Future<?> call(Method method, Object[] arguments) {
+        if (method.getName().equals("txn")) {
+            ((List<?>) arguments[1])
+                    .stream().filter(Put.class::isInstance).map(Put.class::cast).forEach(onPut);
+        }
+        Promise<Object> response = Promise.promise();
+        Runnable lose = () -> process.deliver(random.nextLong(KEEPALIVE_MS), () -> response.fail(unavailable()));
+        events.after(delayMs(), () -> {
+            if (cut) {
+                lose.run();
+                return;
+            }
+            Future<?> result = (Future<?>) invoke(store.keys, method, arguments);
+            store.observe();
+            if (result.result() instanceof Grant grant) {
+                store.granted(grant.leaseId(), grant.ttlSeconds());
+            } else if (result.succeeded() && method.getName().equals("renew")) {
+                store.renewed((Long) arguments[0]);
+            }
+            if (losingResponses && random.nextBoolean()) {
+                lose.run();
+            } else {
+                process.deliver(delayMs(), () -> response.complete(result.result(), result.cause()));
+            }
+        });
+        return response.future();
+    }
+
+    private long delayMs() {
+        return 1 + random.nextLong(random.nextInt(50) == 0 ? MAX_DELAY_MS : 5);
+    }
+
+    private static KeyValueException unavailable() {
+        return new KeyValueException(UNAVAILABLE, "the connection is lost");
+    }
+
+    private static <T> T proxy(Class<T> type, InvocationHandler handler) {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+    }
+
+    private static Object invoke(Object target, Method method, Object[] arguments) {
+        try {
+            return method.invoke(target, arguments);
+        } catch (InvocationTargetException | IllegalAccessException e) {
+            throw new AssertionError(method.getName() + " failed", e.getCause());
+        }
+    }
+
+    /** A watch whose events arrive late, but in order. */
+    private final class LinkedWatch implements Watch {
+        private final WatchHandler handler;
+        private final Promise<Void> opened = Promise.promise();
+        private @Nullable Watch open;
+        private long lastArrivalMs;
+        private boolean silent;
+        private boolean closed;
+
+        LinkedWatch(Method method, Object[] arguments) {
+            int last = arguments.length - 1;
+            handler = (WatchHandler) arguments[last];
+            arguments[last] = proxy(WatchHandler.class, (ignored, event, content) -> {
+                if (!silent) {
+                    send(delayMs(), () -> invoke(handler, event, content));
+                }
+                return null;
+            });
+            watches.add(this);
+            events.after(delayMs(), () -> {
+                if (cut) {
+                    silence(KEEPALIVE_MS);
+                } else if (!closed && !silent) {
+                    if (!store.isDown()) {
+                        send(delayMs(), opened::complete);
+                    }
+                    open = (Watch) invoke(store.keys, method, arguments);
+                }
+            });
+        }
+
+        void silence(long endMs) {
+            if (!silent) {
+                silent = true;
+                release();
+                send(endMs, () -> handler.closed(unavailable()));
+            }
+        }
+
+        private void send(long delayMs, Runnable event) {
+            lastArrivalMs = Math.max(lastArrivalMs, events.nowMs() + delayMs);
+            process.deliver(lastArrivalMs - events.nowMs(), () -> {
+                if (!closed) {
+                    event.run();
+                }
+            });
+        }
+
+        private void release() {
+            watches.remove(this);
+            if (open != null) {
+                open.close();
+            }
+        }
+
+        @Override
+        public Future<Void> opened() {
+            return opened.future();
+        }
+
+        @Override
+        public void close() {
+            closed = true;
+            release();
+        }
+    }
+}
