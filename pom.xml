@@ -470,10 +470,25 @@
           </configuration>
           <executions>
             <execution>
+              <!-- These tests mostly wait for processes, so two run at a time. -->
+              <id>short</id>
+              <goals>
+                <goal>integration-test</goal>
+              </goals>
+              <configuration>
+                <excludedGroups>long</excludedGroups>
+                <forkCount>2</forkCount>
+              </configuration>
+            </execution>
+            <execution>
+              <id>long</id>
               <goals>
                 <goal>integration-test</goal>
                 <goal>verify</goal>
               </goals>
+              <configuration>
+                <groups>long</groups>
+              </configuration>
             </execution>
           </executions>
         </plugin>
