@@ -5,6 +5,7 @@ import dev.rollcall.agent.config.AgentConfig.AutoCompaction;
 import dev.rollcall.agent.config.ConfigException;
 import dev.rollcall.agent.config.ConfiguredRole;
 import dev.rollcall.agent.config.HeapShares;
+import dev.rollcall.agent.config.HostName;
 import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.config.LogFormat;
 import dev.rollcall.agent.config.LogLevel;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.config.flags;
+package dev.rollcall.agent.config;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -8,11 +8,11 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /** Finds the name of this machine. */
-final class HostName {
+public final class HostName {
     private HostName() {}
 
     /** Reads the environment and the kernel's name first: a DNS query could delay the start by seconds. */
-    static String of(Map<String, String> environment) {
+    public static String of(Map<String, String> environment) {
         String given = environment.get("HOSTNAME");
         if (given != null && !given.isBlank()) {
             return given.strip();
