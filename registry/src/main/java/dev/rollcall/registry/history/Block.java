@@ -30,6 +30,11 @@ record Block(String service, long sequence, long timeMs, int events) {
 
     static final long MAX_SEQUENCE = 999_999_999_999_999L;
 
+    /** Longer keys and values are not those of a recorder. */
+    private static final int MAX_KEY_LENGTH = 512;
+
+    private static final int MAX_VALUE_LENGTH = 256 << 10;
+
     static Block of(String service, List<HistoryEvent> events) {
         return new Block(
                 service, events.get(0).sequence(), events.get(events.size() - 1).timeMs(), events.size());
@@ -45,6 +50,9 @@ record Block(String service, long sequence, long timeMs, int events) {
 
     /** Parses a key; null if it is not a block's. */
     static @Nullable Block parse(String key) {
+        if (key.length() > MAX_KEY_LENGTH) {
+            return null;
+        }
         int slash = key.lastIndexOf('/');
         String[] numbers = key.substring(slash + 1).split("-", -1);
         if (slash < HISTORY.length() || numbers.length != 3) {
@@ -76,6 +84,9 @@ record Block(String service, long sequence, long timeMs, int events) {
     /** Decodes the events of a block, oldest first. Ignores what is not an event, because any client can write. */
     static List<HistoryEvent> decode(String value) {
         List<HistoryEvent> events = new ArrayList<>();
+        if (value.length() > MAX_VALUE_LENGTH) {
+            return events;
+        }
         try {
             for (Object element : new JsonArray(value)) {
                 events.add(HistoryEvent.decode((JsonObject) element));

@@ -35,6 +35,8 @@ final class EarlierLosses {
     /** The last event of each instance by its key, newest first. */
     private final Map<String, HistoryEvent> last = new LinkedHashMap<>();
 
+    private long lostBytes;
+
     EarlierLosses(EventLoopExecutor loop, KeyValue store, HistoryReader history, EndpointTable table) {
         this.loop = loop;
         this.nowMs = loop.currentTimeMillis();
@@ -68,7 +70,9 @@ final class EarlierLosses {
                 .compose(result -> {
                     result.events()
                             .forEach(event -> last.putIfAbsent(event.change().key(), event));
-                    return result.next() == 0 ? Future.succeededFuture() : readEvents(result.next());
+                    return result.next() == 0 || last.size() >= HistoryMemory.MAX_ENTRIES
+                            ? Future.succeededFuture()
+                            : readEvents(result.next());
                 });
     }
 
@@ -109,7 +113,8 @@ final class EarlierLosses {
                 .read(HistoryLoader.instances(service + "/", revision), pair -> {
                     HistoryEvent event = last.get(pair.key());
                     Instance instance = InstanceTracker.decode(pair);
-                    if (instance != null && event != null && isLoss(event)) {
+                    if (instance != null && event != null && isLoss(event) && lostBytes < HistoryMemory.MAX_BYTES) {
+                        lostBytes += instance.heapBytes();
                         lost.put(instance, Math.max(0, nowMs - event.timeMs()));
                     }
                 })

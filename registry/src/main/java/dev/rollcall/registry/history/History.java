@@ -59,7 +59,7 @@ public final class History {
                 store,
                 agent,
                 member ? MEMBER_DELAY : CLIENT_DELAY,
-                new Limits(MAX_PENDING, CHECK_MS),
+                new Limits(Math.min(MAX_PENDING, HistoryMemory.MAX_ENTRIES), CHECK_MS),
                 () -> revisionWithoutInstances(table.snapshot()));
         this.ready = table.ready();
     }

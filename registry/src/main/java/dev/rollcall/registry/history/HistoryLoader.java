@@ -22,11 +22,14 @@ final class HistoryLoader {
     private static final int PAGE_INSTANCES = 500;
     /** With {@link Block#MAX_EVENTS} events each, a page has about 0.5 MiB. */
     private static final int PAGE_BLOCKS = 40;
+    /** More than recorders keep. Further ones were written by clients, and are neither counted nor deleted. */
+    private static final int MAX_BLOCKS = Retention.MAX_EVENTS + 2 * Retention.MAX_TIMELINE_EVENTS;
 
     private final EventLoopExecutor loop;
     private final KeyValue store;
     private final RangeReader reader;
     private final long emptyRevision;
+    private int blocks;
 
     /**
      * The loaded state.
@@ -65,9 +68,9 @@ final class HistoryLoader {
     }
 
     /** The newest blocks come first. */
-    private static void add(Retention retention, Pair pair) {
+    private void add(Retention retention, Pair pair) {
         Block block = Block.parse(pair.key());
-        if (block != null) {
+        if (block != null && ++blocks <= MAX_BLOCKS) {
             retention.addOldest(block);
         }
     }
@@ -78,7 +81,7 @@ final class HistoryLoader {
         if (position.revision() == 0) {
             return compare(position, written, retention);
         }
-        InstanceTracker instances = new InstanceTracker();
+        InstanceTracker instances = new InstanceTracker(HistoryMemory.MAX_ENTRIES);
         long revision = position.readableRevision(written);
         return reader.read(instances("", revision), instances::add)
                 .map(read -> new Loaded(position, written, retention, instances, revision, List.of(), currentRevision))
@@ -94,7 +97,7 @@ final class HistoryLoader {
                 stored.partial(),
                 Math.max(stored.sequence(), stored.revision() == 0 ? retention.nextSequence() : 0),
                 stored.instances());
-        InstanceTracker instances = new InstanceTracker();
+        InstanceTracker instances = new InstanceTracker(HistoryMemory.MAX_ENTRIES);
         return reader.read(instances("", 0), instances::add).compose(revision -> {
             if (instances.isUnchangedSince(position)) {
                 return Future.succeededFuture(
@@ -119,8 +122,12 @@ final class HistoryLoader {
                     List<HistoryEvent> events = Block.decode(pair.value());
                     for (int i = events.size() - 1; i >= 0; i--) {
                         InstanceChange change = events.get(i).change();
-                        last.merge(
-                                change.key(), change, (one, other) -> one.revision() >= other.revision() ? one : other);
+                        if (last.size() < HistoryMemory.MAX_ENTRIES || last.containsKey(change.key())) {
+                            last.merge(
+                                    change.key(),
+                                    change,
+                                    (one, other) -> one.revision() >= other.revision() ? one : other);
+                        }
                     }
                 })
                 .map(last);

@@ -24,10 +24,12 @@ public record InstanceChange(
     private static final int MAX_REASON_LENGTH = 256;
 
     public InstanceChange {
-        reason = reason.lines().findFirst().orElse("").strip();
-        if (reason.length() > MAX_REASON_LENGTH) {
-            reason = reason.substring(0, MAX_REASON_LENGTH);
-        }
+        reason = shortened(reason);
+    }
+
+    static String shortened(String reason) {
+        String line = reason.lines().findFirst().orElse("").strip();
+        return line.length() > MAX_REASON_LENGTH ? line.substring(0, MAX_REASON_LENGTH) : line;
     }
 
     /** Returns the key of the instance's record. */

@@ -14,10 +14,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Derives what happened to instances from the changes of their records. Has no clock and no I/O. */
 final class InstanceTracker {
+    private static final Logger LOG = LoggerFactory.getLogger(InstanceTracker.class);
+
     private final Map<String, Known> instances = new HashMap<>();
+    private final int maxInstances;
+    /** Whether instances were left out, so that an unknown key need not be new, and a missing one need not be gone. */
+    private boolean incomplete;
+
+    InstanceTracker(int maxInstances) {
+        this.maxInstances = maxInstances;
+    }
 
     /**
      * What the store knows about the key of an instance record.
@@ -50,7 +61,7 @@ final class InstanceTracker {
                     instance.status(),
                     instance.agent(),
                     Objects.hash(instance.zone(), instance.weight(), instance.tags(), instance.meta()),
-                    instance.details().reason());
+                    InstanceChange.shortened(instance.details().reason()));
         }
 
         InstanceChange change(EventType type, String why) {
@@ -78,9 +89,20 @@ final class InstanceTracker {
     /** Adds the record of an instance without an event. */
     void add(Pair pair) {
         Instance instance = decode(pair);
-        if (instance != null) {
+        if (instance != null && hasRoomFor(pair)) {
             instances.put(pair.key(), Known.of(pair, instance));
         }
+    }
+
+    private boolean hasRoomFor(Pair pair) {
+        boolean fits = instances.size() < maxInstances || instances.containsKey(pair.key());
+        if (!fits && !incomplete) {
+            incomplete = true;
+            LOG.warn(
+                    "history: records the changes of {} instances and leaves out the others: give this agent more memory",
+                    maxInstances);
+        }
+        return fits;
     }
 
     /** Applies a change; returns null if nothing of interest has changed. */
@@ -95,11 +117,14 @@ final class InstanceTracker {
                             removed.removal(pair.modRevision()), removed.key().lease());
         }
         Instance instance = decode(pair);
-        if (instance == null) {
+        if (instance == null || !hasRoomFor(pair)) {
             return null;
         }
         Known now = Known.of(pair, instance);
         Known before = instances.put(pair.key(), now);
+        if (before == null && incomplete && pair.createRevision() != pair.modRevision()) {
+            return null;
+        }
         InstanceChange event = before == null ? now.change(EventType.REGISTERED, now.reason()) : compare(before, now);
         return event == null ? null : observed(event, 0);
     }
@@ -163,7 +188,7 @@ final class InstanceTracker {
             }
         }
         recorded.forEach((key, last) -> {
-            if (!last.type().isRemoval() && !instances.containsKey(key)) {
+            if (!incomplete && !last.type().isRemoval() && !instances.containsKey(key)) {
                 changes.add(new InstanceChange(
                         revision,
                         last.service(),

@@ -70,7 +70,7 @@ class EarlierLossesTest {
         for (String id : ids) {
             long lease = Await.value(store.grant(10)).leaseId();
             leases.add(lease);
-            Instance instance = Records.instance(service, id, status);
+            Instance instance = Records.instance(service, id, "10.0.0." + leases.size(), status);
             Put put = new Put(Records.key(service, id), Records.value(instance), lease);
             Await.value(store.txn(List.of(), List.of(put), List.of()));
         }

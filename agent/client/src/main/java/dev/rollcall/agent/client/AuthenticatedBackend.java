@@ -105,7 +105,7 @@ public final class AuthenticatedBackend implements Backend {
         String newest = password.get();
         String previous = acceptedPassword;
         Future<String> started = authenticate(newest, context).recover(failure -> {
-            if (!(failure instanceof EtcdException error && error.text().equals(EtcdError.AUTH_FAILED.text()))) {
+            if (!EtcdError.AUTH_FAILED.matches(failure)) {
                 return Future.failedFuture(failure);
             }
             if (!newest.equals(refusedPassword)) {

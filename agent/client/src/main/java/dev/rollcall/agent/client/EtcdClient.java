@@ -12,7 +12,6 @@ import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.store.ContextLoop;
 import dev.rollcall.net.store.KeySource;
 import dev.rollcall.storage.api.EtcdError;
-import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.LeaseGrantRequest;
@@ -148,9 +147,7 @@ public final class EtcdClient implements Backend {
         return new RangeScan(this, false)
                 .all(KeyRange.prefix(prefix), serializable, pairs::addAll)
                 .map(revision -> new Listing(revision, List.copyOf(pairs)))
-                .recover(cause -> attempt < MAX_LIST_ATTEMPTS
-                                && cause instanceof EtcdException error
-                                && error.text().equals(EtcdError.COMPACTED.text())
+                .recover(cause -> attempt < MAX_LIST_ATTEMPTS && EtcdError.COMPACTED.matches(cause)
                         ? list(prefix, serializable, attempt + 1)
                         : Future.failedFuture(cause));
     }

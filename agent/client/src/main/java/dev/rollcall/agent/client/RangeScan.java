@@ -33,7 +33,7 @@ public final class RangeScan {
     public static boolean isTooLarge(Throwable cause) {
         return cause instanceof EtcdException error
                 && error.code() == RESOURCE_EXHAUSTED
-                && !error.text().equals(EtcdError.TOO_MANY_REQUESTS.text());
+                && !EtcdError.TOO_MANY_REQUESTS.matches(error);
     }
 
     /**

@@ -511,8 +511,7 @@ public final class Upstream implements Backend {
 
         /** A learner rejects a request before executing it, so that even a write can be retried. */
         private boolean isRefusal(EtcdException error) {
-            return error.code() == EtcdError.NOT_SUPPORTED_FOR_LEARNER.code()
-                    && error.text().equals(EtcdError.NOT_SUPPORTED_FOR_LEARNER.text());
+            return EtcdError.NOT_SUPPORTED_FOR_LEARNER.matches(error);
         }
     }
 }

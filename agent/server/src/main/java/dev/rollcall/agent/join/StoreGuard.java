@@ -68,8 +68,8 @@ public final class StoreGuard implements Admission {
     private static boolean isLost(Throwable cause) {
         return cause instanceof EtcdException error
                 && error.code() == EtcdError.TIMEOUT.code()
-                && !error.text().equals(EtcdError.TIMEOUT.text())
-                && !error.text().equals(EtcdError.NOT_SUPPORTED_FOR_LEARNER.text());
+                && !EtcdError.TIMEOUT.matches(error)
+                && !EtcdError.NOT_SUPPORTED_FOR_LEARNER.matches(error);
     }
 
     private Future<Void> admit(StoreView view) {

@@ -1,11 +1,13 @@
 package dev.rollcall.agent.etcd.auth;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.client.AuthenticatedBackend;
 import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.client.Watch;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.WatchedFile;
 import dev.rollcall.agent.config.flags.ConfigLoader;
@@ -13,6 +15,7 @@ import dev.rollcall.agent.etcd.FakeMember;
 import dev.rollcall.agent.etcd.MemberBackend;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
 import dev.rollcall.agent.etcd.rpc.ServerFixture;
+import dev.rollcall.storage.api.Event;
 import io.etcd.jetcd.Auth;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
@@ -25,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -58,8 +62,8 @@ class AuthClientsTest {
 
     @AfterEach
     void close() {
-        server.close();
         backend.close();
+        server.close();
         member.close();
     }
 
@@ -118,6 +122,24 @@ class AuthClientsTest {
             get(root.getAuthClient().userChangePassword(bytes("alice"), bytes("alice password")));
         }
         await(alice.put("a", "3", 0));
+        await(alice.close());
+    }
+
+    /** A stream keeps its token, and all watches of a client share it. */
+    @Test
+    void watchesContinueAfterTheirTokenHasEndedOrOneIsDenied() throws Exception {
+        EtcdClient alice = new EtcdClient(server.vertx(), new AuthenticatedBackend(backend, "alice", "alice password"));
+        List<Event> events = new CopyOnWriteArrayList<>();
+        await(alice.watch("a1", events::add).opened());
+        try (Client root = login("root", "root password")) {
+            get(root.getAuthClient().userChangePassword(bytes("alice"), bytes("alice password")));
+        }
+        Watch denied = alice.watch("b", events::add);
+        await(alice.watch("a2", events::add).opened());
+        await(alice.put("a1", "v"));
+        await(alice.put("a2", "v"));
+        server.until("both watches deliver", () -> events.size() == 2);
+        assertFalse(denied.opened().isComplete());
         await(alice.close());
     }
 

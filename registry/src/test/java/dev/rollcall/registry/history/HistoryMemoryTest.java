@@ -1,0 +1,33 @@
+package dev.rollcall.registry.history;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import dev.rollcall.registry.fixture.Records;
+import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.port.KeyValue.Change;
+import dev.rollcall.registry.port.KeyValue.Pair;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class HistoryMemoryTest {
+    @Test
+    void instanceBeyondTheLimitCausesNoWrongEvent() {
+        InstanceTracker tracker = new InstanceTracker(1);
+        assertNotNull(tracker.apply(put("a", 2, 2)));
+        assertNull(tracker.apply(put("b", 3, 3)));
+        assertEquals(1, tracker.size());
+        InstanceChange earlier =
+                new InstanceChange(3, "orders", "b", "h:1", EventType.REGISTERED, Status.PASSING, "agent", "");
+        assertEquals(List.of(), tracker.changesSince(new Position(3, 0, 1, 2), 3, Map.of(earlier.key(), earlier)));
+        tracker.apply(new Change(new Pair(Records.key("orders", "a"), "", 0, 4, 0), true));
+        assertNull(tracker.apply(put("b", 3, 5)), "a known instance is not registered again");
+    }
+
+    private static Change put(String id, long createRevision, long modRevision) {
+        String value = Records.value(Records.instance("orders", id, Status.PASSING));
+        return new Change(new Pair(Records.key("orders", id), value, createRevision, modRevision, 0), false);
+    }
+}
