@@ -59,7 +59,11 @@ public final class StoreGuard implements Admission {
     public Future<Void> check(Endpoint endpoint, Backend connection) {
         Promise<Void> result = Promise.promise();
         context.runOnContext(v -> query(endpoint, connection)
-                .compose(this::admit, cause -> isLost(cause) ? Future.failedFuture(cause) : Future.succeededFuture())
+                .compose(
+                        this::admit,
+                        cause -> isLost(cause) || reported.contains(endpoint)
+                                ? Future.failedFuture(cause)
+                                : Future.succeededFuture())
                 .onComplete(result));
         return result.future();
     }
