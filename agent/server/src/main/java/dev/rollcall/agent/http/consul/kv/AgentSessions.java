@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,9 +38,11 @@ final class AgentSessions {
 
     private static final int UNIT_BYTES = 512;
     private static final Logger LOG = LoggerFactory.getLogger(AgentSessions.class);
-    private static final long REVIEW_MS = 7_500;
+    private static final long REVIEW_MS = 1_000;
+    /** Of this many reviews, one repeats the calls to the store that are not urgent. */
+    private static final int REVIEWS_PER_POLL = 10;
     /** Reviews in which a restarted agent can register the checks of its sessions again. */
-    private static final int GRACE_REVIEWS = 2;
+    private static final int GRACE_REVIEWS = 20;
 
     private final Vertx vertx;
     private final ContextLoop loop;
@@ -49,8 +52,9 @@ final class AgentSessions {
     private final Map<String, Tracked> sessions = new ConcurrentHashMap<>();
     private final AtomicInteger units = new AtomicInteger();
     private final long timer;
-    /** Whether the sessions of the time before the restart are known. */
-    private volatile boolean loaded;
+    private final AtomicInteger reviews = new AtomicInteger();
+    /** Whether the sessions of the time before the restart are known or being read. */
+    private final AtomicBoolean loading = new AtomicBoolean();
 
     /** @param node name of this agent */
     AgentSessions(Vertx vertx, EtcdClient client, EndpointTable table, String node) {
@@ -142,10 +146,12 @@ final class AgentSessions {
 
     /** Loads the sessions of the time before the restart, and retries what has failed. Runs periodically. */
     void review() {
-        sessions.values().forEach(Tracked::review);
-        if (!loaded) {
+        int count = reviews.getAndIncrement();
+        boolean poll = count % REVIEWS_PER_POLL == 0;
+        sessions.values().forEach(tracked -> tracked.review(poll));
+        if ((poll || count < GRACE_REVIEWS) && loading.compareAndSet(false, true)) {
             load(new RangePages(client, KeyRange.prefix(StoreKeys.SESSIONS), false, false))
-                    .onSuccess(done -> loaded = true)
+                    .onFailure(cause -> loading.set(false))
                     .onFailure(
                             cause -> LOG.debug("Consul sessions: cannot read the sessions of this agent yet", cause));
         }
@@ -208,7 +214,7 @@ final class AgentSessions {
                 state.services()
                         .forEach(name -> subscriptions.add(
                                 table.subscribe(name, (view, reset) -> changed(view, state.services()))));
-            } else if (graceReviews-- <= 0) {
+            } else if (state.conclusive() || graceReviews-- <= 0) {
                 fail(state.failure());
             }
         }
@@ -243,12 +249,12 @@ final class AgentSessions {
             return new SessionEnd(client, session).run().onSuccess(ended -> remove(session.id()));
         }
 
-        synchronized void review() {
+        synchronized void review(boolean poll) {
             if (failed) {
                 var unused = end();
             }
             observe();
-            if (keeper != null && !failed) {
+            if (!poll || (keeper != null && !failed)) {
                 return;
             }
             exists().onSuccess(alive -> {

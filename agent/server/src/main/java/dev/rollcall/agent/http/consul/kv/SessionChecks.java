@@ -19,8 +19,9 @@ final class SessionChecks {
      *
      * @param services names of the services that have the checks
      * @param failure Consul's text for the first check that is missing or critical; null if there is none
+     * @param conclusive false if a check is missing or has no result yet, which a restart of its agent can cause
      */
-    record State(Set<String> services, @Nullable String failure) {}
+    record State(Set<String> services, @Nullable String failure, boolean conclusive) {}
 
     /** Searches these services. A warning is no failure, and neither is maintenance mode. */
     static State of(Session session, List<ServiceView> services) {
@@ -38,7 +39,10 @@ final class SessionChecks {
                     if (missing.remove(check.id())) {
                         found.add(service.name());
                         if (!check.status().getsTraffic()) {
-                            return new State(found, "Check '" + check.id() + "' is in critical state");
+                            return new State(
+                                    found,
+                                    "Check '" + check.id() + "' is in critical state",
+                                    check.status() == Status.CRITICAL);
                         }
                     }
                 }
@@ -48,6 +52,7 @@ final class SessionChecks {
                 found,
                 missing.isEmpty()
                         ? null
-                        : "Missing check '" + missing.iterator().next() + "' registration");
+                        : "Missing check '" + missing.iterator().next() + "' registration",
+                missing.isEmpty());
     }
 }

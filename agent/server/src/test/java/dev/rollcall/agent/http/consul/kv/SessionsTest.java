@@ -21,6 +21,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -391,5 +392,19 @@ class SessionsTest {
             return agent.get("/v1/session/info/" + session).text().equals("[]");
         });
         restarted.close();
+    }
+
+    @Test
+    void aCriticalCheckEndsAnAdoptedSessionAtOnce() {
+        check("n1", Status.PASSING);
+        String session = agent.session("{\"TTL\":\"1h\",\"Checks\":[\"service:t\"]}");
+        agent.routes.close();
+        check("n1", Status.CRITICAL);
+        AgentSessions other = new AgentSessions(agent.vertx, agent.store, agent.table, "n2");
+        // Without its timer, so that no time of grace ends.
+        other.close();
+        other.adopt(Objects.requireNonNull(Session.decode(
+                Await.value(agent.store.get("consul/sessions/" + session)).orElseThrow())));
+        awaitEnd(session);
     }
 }
