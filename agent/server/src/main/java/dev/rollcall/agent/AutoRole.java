@@ -439,6 +439,10 @@ final class AutoRole implements AgentRole {
     @Override
     public void followAddress(Consumer<@Nullable String> listener) {
         addressListener = listener;
+        String ofMember = hostAddress;
+        if (ofMember != null) {
+            vertx.runOnContext(v -> listener.accept(ofMember));
+        }
         client.followAddress(address -> {
             hostAddress = address;
             listener.accept(address);

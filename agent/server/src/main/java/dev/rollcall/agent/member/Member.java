@@ -459,12 +459,17 @@ public final class Member {
         consensus.post(() -> consensus.driver().transferLeadership(0));
         long deadline = System.nanoTime()
                 + TimeUnit.MILLISECONDS.toNanos(config.cluster().timing().electionMs());
-        while (info.soft().role() == Role.LEADER && System.nanoTime() - deadline < 0) {
+        while (!hasOtherLeader() && System.nanoTime() - deadline < 0) {
             LockSupport.parkNanos(Consensus.TICK_NANOS);
         }
         log.info(
-                info.soft().role() == Role.LEADER
-                        ? "leadership not transferred: no other member took over before the election timeout"
-                        : "leadership transferred");
+                hasOtherLeader()
+                        ? "leadership transferred"
+                        : "leadership not transferred: no other member took over before the election timeout");
+    }
+
+    private boolean hasOtherLeader() {
+        long leader = info.soft().leader();
+        return leader != 0 && leader != info.memberId();
     }
 }
