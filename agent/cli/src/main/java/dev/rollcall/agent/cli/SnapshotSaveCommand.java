@@ -72,6 +72,8 @@ final class SnapshotSaveCommand extends RemoteCommand {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new CommandException("interrupted");
+        } finally {
+            part.toFile().delete();
         }
     }
 

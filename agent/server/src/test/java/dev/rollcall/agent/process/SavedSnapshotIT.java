@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests saving snapshots of a running cluster and restoring new clusters from them. */
-@LongTest(seconds = 15)
+@LongTest(seconds = 20)
 class SavedSnapshotIT {
     @TempDir
     @SuppressWarnings("NullAway.Init")
@@ -90,6 +90,18 @@ class SavedSnapshotIT {
                         .getHash(),
                 cluster.call(r2, EtcdMethod.HASH_KV, all, HashKVResponse.parser())
                         .getHash());
+    }
+
+    @Test
+    void failedSaveLeavesNoFile() throws Exception {
+        Path backups = Files.createDirectory(directory.resolve("backups"));
+        String peerPort = cluster.node("n1").peer;
+        AgentProcess.Result save = AgentProcess.command(
+                AgentProcess.currentJar(), "snapshot", "save", backups + "/saved.db", "--endpoints", peerPort);
+        assertEquals(1, save.exitCode(), save.output());
+        try (var files = Files.list(backups)) {
+            assertEquals(List.of(), files.toList());
+        }
     }
 
     @Test
