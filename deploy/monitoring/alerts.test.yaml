@@ -178,3 +178,14 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 7m
         exp_samples: [{ labels: '{alertname="RollcallProtectionActive"}', value: 1 }]
+
+  - name: an agent has too little memory for all records
+    interval: 15s
+    input_series:
+      - { series: 'rollcall_table_omitted_instances{job="rollcall", instance="n1"}', values: '0x15 7x25' }
+      - { series: 'rollcall_table_omitted_instances{job="rollcall", instance="n2"}', values: '0x40' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 3m }
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples: [{ labels: '{alertname="RollcallListsIncomplete", instance="n1"}', value: 1 }]

@@ -88,3 +88,13 @@ groups:
             The lost instances stay in the endpoint lists as "suspect" for up to 10 minutes. "rollcall services" names the
             services. Check the network and the hosts of their agents; if the instances are really gone, run
             "rollcall services confirm SERVICE".
+
+      - alert: RollcallListsIncomplete
+        expr: rollcall_table_omitted_instances{job="rollcall"} > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} leaves {{ $value }} instances out of its lists."
+          description: >-
+            The records need more memory than the agent has for them. Give it more memory, or register fewer or smaller
+            records.
