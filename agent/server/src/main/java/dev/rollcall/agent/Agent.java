@@ -391,9 +391,7 @@ public final class Agent {
         created.health().read(true).onComplete(read -> {
             boolean learner = read.failed()
                     && created.health().holdsStore()
-                    && EtcdError.NOT_SUPPORTED_FOR_LEARNER
-                            .text()
-                            .equals(read.cause().getMessage());
+                    && EtcdError.NOT_SUPPORTED_FOR_LEARNER.matches(read.cause());
             if ((read.failed() && !learner) || !created.role().isPublished()) {
                 vertx.setTimer(readyChecks.nextDelayMs(), id -> announceReady(created, progressTimer));
                 return;

@@ -159,8 +159,7 @@ final class AutoRole implements AgentRole {
         /** If only other agents without a store respond, their refusal says nothing about this agent. */
         private Future<byte[]> withoutMember(Throwable failure) {
             return Future.failedFuture(
-                    failure instanceof EtcdException refusal
-                                    && refusal.text().equals(EtcdError.NOT_SUPPORTED_FOR_LEARNER.text())
+                    EtcdError.NOT_SUPPORTED_FOR_LEARNER.matches(failure)
                             ? new EtcdException(UNAVAILABLE, "rollcall: no voter available")
                             : failure);
         }
@@ -218,9 +217,8 @@ final class AutoRole implements AgentRole {
     }
 
     private static boolean isForbidden(Exception failure) {
-        return failure.getCause() instanceof EtcdException refusal
-                && (refusal.text().equals(EtcdError.PERMISSION_DENIED.text())
-                        || refusal.text().equals(EtcdError.USER_EMPTY.text()));
+        return EtcdError.PERMISSION_DENIED.matches(failure.getCause())
+                || EtcdError.USER_EMPTY.matches(failure.getCause());
     }
 
     private void check() throws InterruptedException, ExecutionException, TimeoutException {

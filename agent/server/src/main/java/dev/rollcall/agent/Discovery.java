@@ -72,7 +72,6 @@ final class Discovery {
         this.config = config;
         this.dns = dns;
         this.ownAddresses.addAll(ownAddresses);
-        boolean voter = config.identity().role() == ConfiguredRole.VOTER;
         Backend own = role.backendAs(config.auth().agent());
         Backend ofQueries = role.backendAs(config.auth().reader());
         EtcdClient queries = new EtcdClient(vertx, ofQueries);
@@ -118,7 +117,7 @@ final class Discovery {
                 new AgentInfo(
                         config.identity().agentId(),
                         config.discovery().datacenter(),
-                        () -> voter,
+                        role::holdsStore,
                         () -> hostAddress,
                         new MemberList(own, probes)::get),
                 blockingQueries);

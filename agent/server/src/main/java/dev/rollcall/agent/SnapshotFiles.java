@@ -4,6 +4,7 @@ import dev.rollcall.agent.config.ConfigException;
 import dev.rollcall.agent.config.flags.RestoreFlags;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.member.membership.RestoredCluster;
+import dev.rollcall.net.text.PlainText;
 import dev.rollcall.storage.sqlite.DataDirectoryException;
 import dev.rollcall.storage.sqlite.DiskException;
 import dev.rollcall.storage.sqlite.SavedSnapshot;
@@ -175,7 +176,7 @@ final class SnapshotFiles {
         } catch (AccessDeniedException e) {
             err.append("rollcall: no permission for " + e.getFile() + "\n");
         } catch (IOException | DataDirectoryException | DiskException | StartException e) {
-            err.append("rollcall: " + e.getMessage() + "\n");
+            err.append("rollcall: " + PlainText.escape(String.valueOf(e.getMessage())) + "\n");
         }
         return 1;
     }

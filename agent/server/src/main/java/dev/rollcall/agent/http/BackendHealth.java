@@ -12,7 +12,6 @@ import dev.rollcall.storage.api.AlarmRequest;
 import dev.rollcall.storage.api.AlarmResponse;
 import dev.rollcall.storage.api.AlarmType;
 import dev.rollcall.storage.api.EtcdError;
-import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.StatusRequest;
 import dev.rollcall.storage.api.StatusResponse;
@@ -123,8 +122,7 @@ public final class BackendHealth implements HealthSource {
                     }
                     return raised;
                 })
-                .recover(failure -> failure instanceof EtcdException e
-                                && e.text().equals(EtcdError.NOT_SUPPORTED_FOR_LEARNER.text())
+                .recover(failure -> EtcdError.NOT_SUPPORTED_FOR_LEARNER.matches(failure)
                         ? alarmsOfLearner()
                         : Future.failedFuture(failure));
     }
@@ -162,9 +160,7 @@ public final class BackendHealth implements HealthSource {
 
     /** Whether the member rejected the request for lack of a user or permission, which also proves that it responds. */
     private static boolean isAuthError(Throwable failure) {
-        return failure instanceof EtcdException e
-                && (e.text().equals(EtcdError.USER_EMPTY.text())
-                        || e.text().equals(EtcdError.PERMISSION_DENIED.text()));
+        return EtcdError.USER_EMPTY.matches(failure) || EtcdError.PERMISSION_DENIED.matches(failure);
     }
 
     private static <T extends Message> Future<T> parse(Parser<T> parser, byte[] bytes) {

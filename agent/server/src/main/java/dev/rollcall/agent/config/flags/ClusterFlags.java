@@ -81,6 +81,11 @@ final class ClusterFlags {
         return flags.cluster(voter && firstStart);
     }
 
+    /** Parses the flags of a new cluster, whatever the data directory contains. */
+    static AgentConfig.Bootstrap readNew(Settings settings, String name) throws ConfigException {
+        return new ClusterFlags(settings, name, List.of()).cluster(true).bootstrap();
+    }
+
     /** Settings of an agent that only ever joins a running cluster, and never creates one. */
     private AgentConfig.Cluster joining() throws ConfigException {
         for (Flag flag : CREATING) {

@@ -2,9 +2,7 @@ package dev.rollcall.agent.config.flags;
 
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfigException;
-import dev.rollcall.agent.config.ConfiguredRole;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -20,10 +18,6 @@ public record RestoreFlags(String name, Path dataDir, AgentConfig.Bootstrap boot
         Settings settings = Settings.read(flags, Map.of());
         String name = Values.read(settings.get(Flag.NAME), "default", text -> text);
         Path dataDir = Path.of(Values.read(settings.get(Flag.DATA_DIR), name + ".rollcall", text -> text));
-        // A store that is in the directory now does not make this a later start.
-        Path withoutStore = dataDir.resolve("new");
-        AgentConfig.Cluster cluster =
-                ClusterFlags.read(settings, name, ConfiguredRole.VOTER, List.of(), withoutStore, new ArrayList<>());
-        return new RestoreFlags(name, dataDir, cluster.bootstrap());
+        return new RestoreFlags(name, dataDir, ClusterFlags.readNew(settings, name));
     }
 }

@@ -270,7 +270,7 @@ final class UnsyncedWatchers {
     }
 
     private void lookupFailed(Set<Watcher> unresolvedWatchers, EtcdException why) {
-        if (why.code() == EtcdError.TOO_MANY_REQUESTS.code()) {
+        if (EtcdError.TOO_MANY_REQUESTS.matches(why)) {
             vertx.setTimer(RETRY_MS, timer -> lookupDone());
             return;
         }
