@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.registry.fixture.Await;
 import java.io.IOException;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -220,6 +221,17 @@ class PatroniIT {
 
         cluster.agent(TestCluster.VOTERS).signal("STOP");
         assertTrue(old.commits());
+
+        String lock = "/v1/kv/service/main/leader?raw";
+        HttpResponse<String> held = cluster.get(0, lock);
+        assertEquals("pg1", held.body());
+        String blocking = lock + "&wait=3s&index="
+                + held.headers().firstValue("X-Consul-Index").orElseThrow();
+        Await.until("the session has ended", 90, () -> {
+            HttpResponse<String> response = cluster.get(0, blocking);
+            return response.statusCode() == 404 || response.body().equals("pg2");
+        });
+        assertFalse(old.commits(), "the primary accepts writes without its lock");
 
         replica.awaitLog("promoted self to leader");
         Await.until("the replica is the leader", replica::isLeader);
