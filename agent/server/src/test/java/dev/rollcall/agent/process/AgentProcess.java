@@ -81,6 +81,11 @@ final class AgentProcess implements AutoCloseable {
         return this;
     }
 
+    /** The arguments that match a regular expression. */
+    List<String> arguments(String pattern) {
+        return arguments.stream().filter(argument -> argument.matches(pattern)).toList();
+    }
+
     /** Uses another build from the next start on. */
     void setJar(Path file) {
         jar = file.toString();
