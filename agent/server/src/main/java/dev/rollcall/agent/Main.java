@@ -9,7 +9,6 @@ import dev.rollcall.agent.config.flags.ConfigLoader;
 import dev.rollcall.agent.config.flags.FlagHelp;
 import dev.rollcall.agent.log.Logging;
 import dev.rollcall.agent.runtime.UndecodedText;
-import dev.rollcall.agent.runtime.UnsafeWarning;
 import dev.rollcall.net.text.PlainText;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -51,7 +50,6 @@ public final class Main {
     }
 
     public static void main(String[] args) {
-        UnsafeWarning.suppress();
         ToIntFunction<AgentConfig> agent = Boolean.getBoolean(CHECK_ONLY) ? config -> VALID : Main::runAgent;
         int exit = new Main(System.getenv(), System.out, System.err, agent).run(List.of(args));
         System.out.flush();
