@@ -1,11 +1,13 @@
 package dev.rollcall.registry.resolver;
 
+import dev.rollcall.net.text.TextFile;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.PemKeyCertOptions;
 import io.vertx.core.net.PemTrustOptions;
+import java.io.IOException;
 import java.nio.file.Path;
 
 /** Reads the certificates for a new connection to an agent, so that replaced files need no restart. */
@@ -41,6 +43,12 @@ final class AgentTls {
     }
 
     private static Future<Buffer> read(Vertx vertx, Path file) {
-        return vertx.fileSystem().readFile(file.toString());
+        return vertx.fileSystem().readFile(file.toString()).compose(content -> {
+            try {
+                return Future.succeededFuture(Buffer.buffer(TextFile.pem(content.getBytes())));
+            } catch (IOException incomplete) {
+                return Future.failedFuture(file + ": " + incomplete.getMessage());
+            }
+        });
     }
 }

@@ -18,9 +18,9 @@ import io.vertx.core.http.RequestOptions;
 import io.vertx.core.net.endpoint.LoadBalancer;
 import java.net.ConnectException;
 import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
@@ -89,7 +89,8 @@ class RollcallResolverTest {
                 .build();
         assertThrows(Exception.class, () -> get(client, "orders"));
         assertEquals(0, secure.opened.get());
-        Files.copy(certificates.resolve("ca.pem"), ca, StandardCopyOption.REPLACE_EXISTING);
+        // As PowerShell saves it.
+        Files.writeString(ca, Files.readString(certificates.resolve("ca.pem")), StandardCharsets.UTF_16);
         until(() -> secure.opened.get() > 0);
         until(() -> get(client, "orders").equals("a"));
         assertThrows(IllegalArgumentException.class, () -> RollcallOptions.of("https://n1", "n2"));
