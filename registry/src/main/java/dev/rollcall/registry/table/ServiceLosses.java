@@ -45,7 +45,7 @@ final class ServiceLosses {
         /** Consecutive failed probes. */
         int failures;
 
-        /** Other services that the same agent had registered at the same address. */
+        /** Services of the instances that the same agent had registered at the same address. */
         private Set<String> sharing = Set.of();
 
         Loss(Instance instance, long nowMs) {
@@ -56,9 +56,7 @@ final class ServiceLosses {
 
         /** Takes note of an instance that was at the same address at the time of the loss. */
         void noteSharing(Instance other) {
-            if (sharing.size() < MAX_SHARING
-                    && other.agent().equals(instance.agent())
-                    && !other.service().equals(instance.service())) {
+            if (sharing.size() < MAX_SHARING && other.agent().equals(instance.agent())) {
                 sharing = sharing.isEmpty() ? new HashSet<>() : sharing;
                 sharing.add(other.service());
             }
@@ -66,11 +64,11 @@ final class ServiceLosses {
 
         /**
          * Whether a stored instance at the same address shows that this one is gone. An agent can register one port for
-         * several services, whose records vanish and return one after the other.
+         * several instances, whose records vanish and return one after the other.
          */
         boolean isDisplacedBy(Instance stored) {
-            if (stored.service().equals(instance.service())) {
-                return !stored.id().equals(instance.id());
+            if (stored.service().equals(instance.service()) && stored.id().equals(instance.id())) {
+                return false;
             }
             return !sharing.contains(stored.service())
                     || !stored.agent().id().equals(instance.agent().id());

@@ -282,6 +282,13 @@ class MassLossProtectionTest {
     }
 
     @Test
+    void instancesOfOneAgentShareAnAddress() {
+        List.of("a", "b", "c").forEach(id -> write(id, "agent", "10.0.0.9", Status.PASSING));
+        List.of("a", "b", "c").forEach(this::lose);
+        assertEquals("a=suspect b=suspect c=suspect", table());
+    }
+
+    @Test
     void servicesOfOneAgentShareAPort() {
         register("a", "b", "c");
         writeOther("admin", "a", "agent-a");
