@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.sun.net.httpserver.HttpServer;
 import dev.rollcall.agent.client.Program;
+import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -26,7 +27,8 @@ final class ServiceHost implements AutoCloseable {
 
     final AgentProcess agent;
     final AgentMonitor monitor;
-    final String id;
+    /** The id in the store, known after {@link #register}. */
+    volatile String id = "";
 
     private final int dnsPort = TestCluster.ports(1).get(0);
     private final HttpServer instance;
@@ -35,10 +37,9 @@ final class ServiceHost implements AutoCloseable {
     ServiceHost(AgentProcess agent, int clientPort) throws IOException {
         this.agent = agent.withArguments("--dns-listen=127.0.0.1:" + dnsPort);
         this.monitor = new AgentMonitor(clientPort);
-        this.id = "web-" + agent;
-        byte[] body = id.getBytes(StandardCharsets.UTF_8);
         instance = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         instance.createContext("/", exchange -> {
+            byte[] body = id.getBytes(StandardCharsets.UTF_8);
             exchange.sendResponseHeaders(200, body.length);
             exchange.getResponseBody().write(body);
             exchange.close();
@@ -55,19 +56,27 @@ final class ServiceHost implements AutoCloseable {
                 "/v1/agent/service/register",
                 new JsonObject()
                         .put("Name", "web")
-                        .put("ID", id)
                         .put("Address", "127.0.0.1")
                         .put("Port", port())
                         .put("Check", new JsonObject().put("TTL", "1h").put("Status", "passing"))
                         .encode());
+        Await.until(agent + " lists its instance", () -> {
+            for (Object endpoint :
+                    new JsonObject(monitor.get("/v1/services/web").body()).getJsonArray("endpoints")) {
+                if (endpoint instanceof JsonObject listed && listed.getInteger("port") == port()) {
+                    id = listed.getString("id");
+                }
+            }
+            return !id.isEmpty();
+        });
     }
 
     void report(boolean passing) throws Exception {
-        put("/v1/agent/check/" + (passing ? "pass" : "fail") + "/service:" + id, "");
+        put("/v1/agent/check/" + (passing ? "pass" : "fail") + "/service:web", "");
     }
 
     void startMaintenance() throws Exception {
-        put("/v1/agent/service/maintenance/" + id + "?enable=true", "");
+        put("/v1/agent/service/maintenance/web?enable=true", "");
     }
 
     private void put(String path, String body) throws Exception {
