@@ -324,6 +324,14 @@ class CommandsTest {
     }
 
     @Test
+    void bundleOfAnotherProgramIsNotComplete(@TempDir Path directory) {
+        responses.clear();
+        responses.put(ANY_REQUEST, "{}");
+        assertEquals(1, query("support-bundle", directory.resolve("a.zip").toString()));
+        assertTrue(stderr().contains(address() + " is not an agent of Rollcall"), this::stderr);
+    }
+
+    @Test
     void namesPortThatClosesConnectionsLikePeerPort() throws Exception {
         try (ServerSocket peer = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
             Thread closer = new Thread(() -> {

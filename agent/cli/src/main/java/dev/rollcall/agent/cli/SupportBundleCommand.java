@@ -42,7 +42,7 @@ import picocli.CommandLine.Parameters;
 final class SupportBundleCommand extends RemoteCommand {
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss", Locale.ROOT);
 
-    /** Paths of the API by file name. The first one tells whether an agent responds. */
+    /** Paths of the API by file name. */
     private static final Map<String, String> PAGES = new LinkedHashMap<>();
 
     static {
@@ -112,6 +112,12 @@ final class SupportBundleCommand extends RemoteCommand {
     private void addAgent(ZipOutputStream zip, AgentApi api, Endpoint agent) throws IOException {
         // The same address can be given with and without TLS.
         String directory = (agent.tls() ? "https_" : "") + agent.authority().replaceAll("[^A-Za-z0-9.-]", "_");
+        String problem = Diagnosis.whyNoAgent(api, agent, false);
+        if (problem != null) {
+            err().println("rollcall: " + problem);
+            add(zip, directory + "/metrics.txt", "no response: " + problem + "\n");
+            return;
+        }
         boolean all = true;
         for (Map.Entry<String, String> page : PAGES.entrySet()) {
             String name = directory + "/" + page.getKey();

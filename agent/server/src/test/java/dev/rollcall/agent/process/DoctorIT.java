@@ -66,10 +66,12 @@ class DoctorIT {
             assertProblem("api has no endpoint", byClientAgent);
             assertTrue(output().contains("was added and never started"), this::output);
             assertTrue(output().contains("4 voters tolerate no more failures than 3"), this::output);
+            assertTrue(output().contains("3 of 4 voters respond: one more failure stops the cluster"), this::output);
             assertTrue(output().contains("has raised the alarm CORRUPT"), this::output);
 
             cluster.agent(2).kill();
             assertProblem("n2 is down: " + cluster.url(2) + " (connection refused) and", byClientAgent);
+            assertTrue(output().contains("agents: n2 does not respond"), this::output);
             assertTrue(output().contains("there is no leader, so writes and registrations wait: 2 of 4"), this::output);
             assertProblem(" does not respond: cannot connect", "doctor", "--endpoints", cluster.url(2));
         }

@@ -76,7 +76,9 @@ record ClusterReport(
      */
     boolean isDown(ListedMember member) {
         boolean open = member.clientUrls().stream().map(ports::get).anyMatch(port -> port != null && port.open());
-        return !member.responds() && report(member) == null && (open || connectedToLeader(member) != 1);
+        return !member.responds()
+                && report(member) == null
+                && (open || member.leader() || connectedToLeader(member) != 1);
     }
 
     /** Returns 1 if the leader is connected to a member, 0 if it is not, and NaN if that is unknown. */

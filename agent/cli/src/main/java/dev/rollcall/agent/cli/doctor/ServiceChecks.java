@@ -9,12 +9,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /** Checks of the registered services. */
 final class ServiceChecks {
     private static final Set<String> REMOVALS = Set.of("expired", "deregistered");
     /** A service that was restarted once or twice in an hour is no problem. */
     private static final int MAX_REMOVALS = 2;
+
+    /** Those of a check can be secrets, and the output is part of a support bundle. */
+    private static final Pattern URL_PARAMETERS = Pattern.compile("(://[^\\s?]*\\?)\\S*[^\\s:]");
 
     private ServiceChecks() {}
 
@@ -67,7 +71,8 @@ final class ServiceChecks {
         return ListedMember.objects(service.getJsonArray(Collector.UNHEALTHY, new JsonArray()))
                 .findFirst()
                 .map(instance -> {
-                    String reason = StatusReason.of(instance);
+                    String reason =
+                            URL_PARAMETERS.matcher(StatusReason.of(instance)).replaceAll("$1(hidden)");
                     return separator + instance.getValue("id") + " of " + service.getValue("name") + ", "
                             + (reason.isEmpty() ? instance.getValue("status") : reason);
                 })

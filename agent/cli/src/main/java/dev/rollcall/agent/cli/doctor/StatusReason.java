@@ -15,6 +15,13 @@ public final class StatusReason {
                 .map(check -> "check " + name(check) + " is " + check.getValue("status"))
                 .collect(Collectors.joining(", "));
         String reason = instance.getString("reason", "");
+        // The reason begins with the target, which is also the default name of a check.
+        int end = reason.indexOf(": ");
+        if (end > 0
+                && checks.startsWith("check " + reason.substring(0, end) + " is ")
+                && !checks.contains(", check ")) {
+            reason = reason.substring(end + 2);
+        }
         return checks + (checks.isEmpty() || reason.isEmpty() ? "" : ": ") + reason;
     }
 

@@ -219,6 +219,19 @@ class DiagnosisTest {
                 problems().get(2));
     }
 
+    /** Until the election, the others still name it as their leader. */
+    @Test
+    void leaderThatHasJustStopped() {
+        member(1).put("leader", false);
+        member(3).put("leader", true).putNull("term");
+        failures.put(3, "cannot connect");
+        ports.put(clientUrl(3), new PortState("connection refused", true, null));
+        assertTrue(check("agents").mayBeTransient());
+        assertContains(
+                "one more failure stops the cluster",
+                check("voters").findings().get(0).problem());
+    }
+
     @Test
     void hangingMember() {
         member(3).putNull("term");
@@ -538,12 +551,12 @@ class DiagnosisTest {
                 """.formatted(endpoints),
                 "/v1/services/orders?all=true",
                 """
-                {"instances":[{"id":"o-0","status":"draining"},{"id":"o-1","status":"critical","reason":"refused",
-                "checks":[{"name":"db","status":"critical"},{"name":"b","status":"passing"}]}]}
+                {"instances":[{"id":"o-0","status":"draining"},{"id":"o-1","status":"critical","reason":"http://h/?k=1: refused",
+                "checks":[{"name":"http://h/?k=1","status":"critical"},{"name":"b","status":"passing"}]}]}
                 """);
         AgentApi agent = (endpoint, path) -> new AgentApi.Response(200, responses.getOrDefault(path, ""), 0);
         assertContains(
-                beginning + "o-1 of orders, check db is critical: refused",
+                beginning + "o-1 of orders, check http://h/?(hidden) is critical: refused",
                 Diagnosis.of(agent, List.of(NOWHERE)).checks().toString());
     }
 
