@@ -9,8 +9,11 @@ import dev.rollcall.net.store.KeyMirror;
 import dev.rollcall.net.store.LeaseKeeper;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import io.vertx.core.Vertx;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -91,6 +94,26 @@ class KeyMirrorTest {
         loop.pass(1_000);
         assertEquals(1, content.losses);
         assertEquals(0, store.openWatches());
+    }
+
+    @Test
+    void listsAgainAfterEachLostWatchIfTheStoreHasOnlyTheMethodsOfTheReleases() {
+        KeyValue released = (KeyValue) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {KeyValue.class},
+                (proxy, method, arguments) -> method.isDefault()
+                        ? InvocationHandler.invokeDefault(proxy, method, arguments)
+                        : method.invoke(store, arguments));
+        Runnable backup = store.backup();
+        store.put("k/a", "lost");
+        KeyMirror.ofRange(loop, StoreSource.ofPrefix(released, "k/"), content, content::load)
+                .start();
+        loop.pass(60_000);
+        store.restore(backup);
+        store.put("k/b", "new");
+        loop.pass(60_000);
+        assertEquals(Map.of("k/b", "new"), content.values);
+        assertEquals(2, store.listings());
     }
 
     @Test
