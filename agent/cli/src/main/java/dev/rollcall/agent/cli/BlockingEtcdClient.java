@@ -130,7 +130,7 @@ final class BlockingEtcdClient implements AutoCloseable {
         if (!(failure instanceof EtcdException error)) {
             return Future.failedFuture(failure);
         }
-        if (error.text().equals(EtcdError.USER_EMPTY.text())) {
+        if (EtcdError.USER_EMPTY.matches(error)) {
             return Future.failedFuture(new EtcdException(
                     error.code(),
                     error.text() + ": authentication is enabled: give the certificate of a user with --cert and --key,"
