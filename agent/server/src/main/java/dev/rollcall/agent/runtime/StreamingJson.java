@@ -1,8 +1,13 @@
 package dev.rollcall.agent.runtime;
 
+import com.fasterxml.jackson.core.JsonFactory.Feature;
+import com.fasterxml.jackson.core.json.JsonReadFeature;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.jackson.JacksonCodec;
 import io.vertx.core.spi.JsonFactory;
 import io.vertx.core.spi.json.JsonCodec;
+import java.io.IOException;
 
 /**
  * Makes Vert.x use Jackson's streaming parser. Otherwise it would select jackson-databind, a dependency of the YAML parser,
@@ -16,6 +21,35 @@ public final class StreamingJson implements JsonFactory {
 
     @Override
     public JsonCodec codec() {
-        return new JacksonCodec();
+        return new Codec();
+    }
+
+    /**
+     * Parses each text with a factory of its own. A factory keeps thousands of the field names that it has read, and callers
+     * choose the names in records and registrations, with up to 50,000 characters each.
+     */
+    private static final class Codec extends JacksonCodec {
+        private final com.fasterxml.jackson.core.JsonFactory settings = com.fasterxml.jackson.core.JsonFactory.builder()
+                .disable(Feature.INTERN_FIELD_NAMES)
+                .enable(JsonReadFeature.ALLOW_JAVA_COMMENTS)
+                .build();
+
+        @Override
+        public <T> T fromString(String json, Class<T> type) {
+            try {
+                return fromParser(settings.copy().createParser(json), type);
+            } catch (IOException e) {
+                throw new DecodeException("Failed to decode:" + e.getMessage(), e);
+            }
+        }
+
+        @Override
+        public <T> T fromBuffer(Buffer json, Class<T> type) {
+            try {
+                return fromParser(settings.copy().createParser(json.getBytes()), type);
+            } catch (IOException e) {
+                throw new DecodeException("Failed to decode:" + e.getMessage(), e);
+            }
+        }
     }
 }

@@ -59,7 +59,8 @@ final class JsonDecoder {
     private JsonDecoder(byte[] text, JsonSyntax.Value value) throws IOException {
         this.text = text;
         this.value = value;
-        this.parser = FACTORY.createParser(text, value.start(), value.end() - value.start());
+        // A shared factory would keep the field names, also unknown ones of any length.
+        this.parser = FACTORY.copy().createParser(text, value.start(), value.end() - value.start());
     }
 
     /**
