@@ -18,8 +18,11 @@ public final class Footprint {
     /** A registration with its lease and its last record, or a running check with a short output. */
     private static final int RUNNING_BYTES = 2 << 10;
 
+    /** The definition, its record and its endpoint. After a start, all of them are written at once. */
+    private static final int COPIES = 3;
+
     private static final long REGISTRATION_BYTES =
-            Math.max(2 << 20, Math.min(Runtime.getRuntime().maxMemory() / 32, 16 << 20));
+            Math.max(2 << 20, Math.min(Runtime.getRuntime().maxMemory() / 16, 32 << 20));
 
     private Footprint() {}
 
@@ -32,13 +35,13 @@ public final class Footprint {
     public static InvalidServiceException tooManyRegistrations(long usedBytes) {
         return new InvalidServiceException("the services of this agent would exceed their limit of "
                 + REGISTRATION_BYTES
-                + " bytes (heap / 32, 2 to 16 MiB; " + usedBytes + " are in use): deregister some, use fewer tags,"
+                + " bytes (heap / 16, 2 to 32 MiB; " + usedBytes + " are in use): deregister some, use fewer tags,"
                 + " metadata and checks, or register the service with another agent");
     }
 
     /** Returns how much of a check's output an agent with so many checks keeps. */
     public static int maxOutputCharacters(int checks) {
-        return (int) Math.max(256, Math.min(REGISTRATION_BYTES / 4 / Math.max(1, checks), 4_096));
+        return (int) Math.max(256, Math.min(REGISTRATION_BYTES / 8 / Math.max(1, checks), 4_096));
     }
 
     static long of(Instance instance) {
@@ -54,7 +57,8 @@ public final class Footprint {
     }
 
     static long of(ServiceDefinition service) {
-        long bytes = RUNNING_BYTES + of(service.zone(), service.consul()) + of(service.tags(), service.meta());
+        long bytes =
+                RUNNING_BYTES + COPIES * (of(service.zone(), service.consul()) + of(service.tags(), service.meta()));
         for (CheckDefinition check : service.checks()) {
             bytes += RUNNING_BYTES + of(check.id(), check.name(), check.notes(), check.target()) + of(check.action());
         }

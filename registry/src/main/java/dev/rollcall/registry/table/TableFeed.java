@@ -41,6 +41,10 @@ final class TableFeed {
     /** Services that a list has changed. Their subscribers are notified when {@link #ageMs} reflects that list. */
     private @Nullable Set<String> listedChanges;
 
+    /** Each list can take as much memory as the table, so only one is read at a time, preferably the mirror's. */
+    private TableModel.@Nullable Load staleLoad;
+
+    private long noStaleListUntilNanos;
     private boolean closed;
     private volatile boolean confirmed;
     private volatile long staleAtNanos;
@@ -63,6 +67,7 @@ final class TableFeed {
         this.model = model;
         this.sink = sink;
         this.staleAtNanos = loop.nanoTime();
+        this.noStaleListUntilNanos = staleAtNanos;
         this.mirror = KeyMirror.ofRange(
                 new RegistryLoop(loop),
                 StoreSource.ofPrefix(store, InstanceRecord.INSTANCES),
@@ -111,7 +116,12 @@ final class TableFeed {
             return;
         }
         long askedNanos = loop.nanoTime();
+        if (askedNanos - noStaleListUntilNanos < 0) {
+            loop.after(STALE_LIST_DELAY_MS, this::listStale);
+            return;
+        }
         TableModel.Load load = model.load();
+        staleLoad = load;
         loop.withTimeout(
                         STALE_LIST_TIMEOUT_MS,
                         store.scan(InstanceRecord.INSTANCES, true, page -> loop.run(() -> page.forEach(load::add))))
@@ -119,9 +129,11 @@ final class TableFeed {
                     if (closed || confirmed) {
                         return;
                     }
-                    if (result.succeeded()) {
+                    staleLoad = null;
+                    if (result.succeeded() && !load.isCancelled()) {
                         applyStale(load, result.result(), askedNanos);
                     } else {
+                        load.cancel();
                         LOG.debug(
                                 "endpoint table: cannot list instances without a quorum: {}",
                                 String.valueOf(result.cause()));
@@ -150,6 +162,11 @@ final class TableFeed {
 
         @Override
         public void add(List<Change> page) {
+            if (staleLoad != null) {
+                staleLoad.cancel();
+                staleLoad = null;
+            }
+            noStaleListUntilNanos = loop.nanoTime() + TimeUnit.MILLISECONDS.toNanos(STALE_LIST_TIMEOUT_MS);
             page.forEach(change -> load.add(change.pair()));
         }
 

@@ -119,15 +119,32 @@ final class TableModel {
 
     /** A list that is being read. Keeps no values, and shares unchanged instances with the current content. */
     final class Load {
-        private final TableSpace listedSpace = new TableSpace();
         private final Map<String, SortedMap<String, Instance>> listed = new HashMap<>();
         private final Map<String, Long> indexes = new HashMap<>();
         /** The listed records and the keys without an id, without their values. */
         private final List<Pair> keys = new ArrayList<>();
 
+        private TableSpace listedSpace = new TableSpace();
         private long changedBytes;
+        private boolean cancelled;
+
+        /** Releases the memory of a list that will not replace the content. Its further records are ignored. */
+        void cancel() {
+            cancelled = true;
+            listedSpace = new TableSpace();
+            listed.clear();
+            indexes.clear();
+            keys.clear();
+        }
+
+        boolean isCancelled() {
+            return cancelled;
+        }
 
         void add(Pair pair) {
+            if (cancelled) {
+                return;
+            }
             InstanceName name = InstanceName.of(pair.key());
             boolean kept = name == null
                     ? views.containsKey(pair.key().substring(InstanceRecord.INSTANCES.length()))

@@ -78,15 +78,35 @@ public final class RangeScan {
 
     /** Reads one page. It has fewer keys than the limit of the request if they are too large. */
     public Future<RangeResponse> page(RangeRequest request) {
-        return client.call(EtcdMethod.RANGE, request, RangeResponse.parser()).recover(cause -> {
-            if (cause instanceof EtcdException error && error.code() == RESOURCE_EXHAUSTED && request.getLimit() > 1) {
-                return page(request.toBuilder()
-                        .setLimit(Math.max(1, request.getLimit() / 4))
-                        .build());
+        return client.call(EtcdMethod.RANGE, request, RangeResponse.parser())
+                .map(RangeScan::shortened)
+                .recover(cause -> {
+                    if (cause instanceof EtcdException error
+                            && error.code() == RESOURCE_EXHAUSTED
+                            && request.getLimit() > 1) {
+                        return page(request.toBuilder()
+                                .setLimit(Math.max(1, request.getLimit() / 4))
+                                .build());
+                    }
+                    return omitsLargeValues && isTooLarge(cause) && !request.getKeysOnly()
+                            ? page(request.toBuilder().setKeysOnly(true).build())
+                            : Future.failedFuture(cause);
+                });
+    }
+
+    /** Drops the end of a page whose values were larger than expected, because its receiver makes further copies. */
+    private static RangeResponse shortened(RangeResponse page) {
+        long bytes = 0;
+        for (int keys = 0; keys < page.getKvsCount(); keys++) {
+            bytes += page.getKvs(keys).getSerializedSize();
+            if (keys > 0 && bytes > 2 * PAGE_BYTES) {
+                return page.toBuilder()
+                        .clearKvs()
+                        .addAllKvs(page.getKvsList().subList(0, keys))
+                        .setMore(true)
+                        .build();
             }
-            return omitsLargeValues && isTooLarge(cause) && !request.getKeysOnly()
-                    ? page(request.toBuilder().setKeysOnly(true).build())
-                    : Future.failedFuture(cause);
-        });
+        }
+        return page;
     }
 }

@@ -16,8 +16,8 @@ public record HeapShares(long heapBytes, long acceptedRequestBytes) {
     /** Memory of a connection; measured and rounded up. */
     private static final long CONNECTION_BYTES = 64 << 10;
 
-    /** An idle agent, and one request of the largest size that is being decoded. */
-    private static final long BASE_BYTES = 16 * MIB;
+    /** An idle agent with its registrations, and one message of the largest size that is being decoded. */
+    private static final long BASE_BYTES = 18 * MIB;
 
     private static final long MAX_COUNT = 100_000;
 
