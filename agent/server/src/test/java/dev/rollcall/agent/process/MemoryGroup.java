@@ -26,7 +26,7 @@ final class MemoryGroup implements AutoCloseable {
                 .orElseThrow(() -> new IOException("no memory controller of version 1"));
         MemoryGroup group = new MemoryGroup(Files.createDirectory(Path.of(
                 "/sys/fs/cgroup/memory" + own,
-                "rollcall-test-" + ProcessHandle.current().pid())));
+                "rollcall-test-" + ProcessHandle.current().pid() + "-" + limitMiB)));
         try {
             Files.writeString(group.directory.resolve("memory.limit_in_bytes"), Long.toString((long) limitMiB << 20));
         } catch (IOException e) {
