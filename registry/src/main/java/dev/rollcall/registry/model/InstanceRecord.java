@@ -41,8 +41,10 @@ public final class InstanceRecord {
         if (!details.agentAddress().isEmpty()) {
             agent.put("address", details.agentAddress());
         }
-        JsonObject record =
-                publicView(instance).put("ttl", instance.ttlSeconds()).put("agent", agent);
+        JsonObject record = publicView(instance)
+                .put("weight", instance.weight())
+                .put("ttl", instance.ttlSeconds())
+                .put("agent", agent);
         if (!details.reason().isEmpty()) {
             record.put("reason", details.reason());
         }
@@ -67,7 +69,7 @@ public final class InstanceRecord {
                 .put("status", check.status().text());
     }
 
-    /** Encodes the record without agent and TTL, as lookup responses contain it. */
+    /** Encodes the record without agent and TTL and with its current weight, as lookup responses contain it. */
     public static JsonObject publicView(Instance instance) {
         return new JsonObject()
                 .put("service", instance.service())
@@ -78,7 +80,7 @@ public final class InstanceRecord {
                 .put("zone", instance.zone())
                 .put("tags", new JsonArray(instance.tags()))
                 .put("meta", json(instance.meta()))
-                .put("weight", instance.weight());
+                .put("weight", instance.effectiveWeight());
     }
 
     /** Encodes the value of the endpoint key. */
@@ -91,7 +93,7 @@ public final class InstanceRecord {
                         new JsonObject()
                                 .put("id", instance.id())
                                 .put("zone", instance.zone())
-                                .put("weight", instance.weight())
+                                .put("weight", instance.effectiveWeight())
                                 .put("tags", new JsonArray(instance.tags()))
                                 .put("meta", json(instance.meta())));
     }

@@ -28,6 +28,21 @@ class InstanceRecordTest {
 
     /** External clients read this format, so it is spelled out. */
     @Test
+    void gatewaysGetTheWeightOfTheCurrentStatus() {
+        Instance warning = Instance.builder("web", "a", new AgentIdentity("n1", 1))
+                .address("10.0.0.7", 80)
+                .status(Status.WARNING)
+                .weight(1_000)
+                .details(new InstanceDetails("", List.of(), "{\"weights\":{\"Passing\":10,\"Warning\":2}}"))
+                .build();
+        assertEquals(200, InstanceRecord.publicView(warning).getInteger("weight"));
+        assertEquals(
+                200,
+                InstanceRecord.encodeEndpoint(warning).getJsonObject("Metadata").getInteger("weight"));
+        assertEquals(1_000, InstanceRecord.encode(warning).getInteger("weight"));
+    }
+
+    @Test
     void encodesDocumentedFormat() {
         assertEquals(
                 "{\"service\":\"orders\",\"id\":\"orders-1\",\"address\":\"10.0.0.7\",\"port\":8080,"
