@@ -6,6 +6,7 @@ import io.netty.channel.ChannelHandler.Sharable;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
+import io.netty.channel.MaxMessagesRecvByteBufAllocator;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
@@ -16,6 +17,7 @@ import java.util.function.BiConsumer;
 @Sharable
 final class AcceptHandler extends ChannelInboundHandlerAdapter {
     private static final long PAUSE_MS = 2;
+    private static final int ACCEPTS_PER_READ = 16;
 
     private final ClientConnections connections;
     private final BiConsumer<Channel, Admission> initializer;
@@ -41,6 +43,10 @@ final class AcceptHandler extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext context, Object message) {
         Channel accepted = (Channel) message;
         Admission admission = connections.admit();
+        // The NIO transport accepts a whole batch before this handler can pause it.
+        if (context.channel().config().getRecvByteBufAllocator() instanceof MaxMessagesRecvByteBufAllocator batch) {
+            batch.maxMessagesPerRead(connections.open() + ACCEPTS_PER_READ < connections.max() ? ACCEPTS_PER_READ : 1);
+        }
         if (context.channel().config().isAutoRead()) {
             pauseIfCrowded(context);
         }

@@ -18,6 +18,7 @@ final class ProbeConnection extends ChannelInboundHandlerAdapter {
     /** While others wait to be accepted: time until the first byte, and time without a request. */
     private static final long SILENT_MS = 50;
 
+    private static final long CHECK_MS = SILENT_MS / 2;
     private static final long CROWDED_IDLE_MS = 250;
     private static final long IDLE_MS = 2_000;
     private static final long LIFETIME_MS = 10_000;
@@ -28,6 +29,7 @@ final class ProbeConnection extends ChannelInboundHandlerAdapter {
     private @Nullable Future<?> timer;
     private boolean silent = true;
     private boolean probed;
+    private boolean wasDue;
 
     ProbeConnection(ClientConnections connections, ConnectionTimeouts timeouts) {
         this.connections = connections;
@@ -49,7 +51,7 @@ final class ProbeConnection extends ChannelInboundHandlerAdapter {
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
         timer = context.executor()
-                .scheduleWithFixedDelay(() -> closeIfDue(context), SILENT_MS, SILENT_MS, TimeUnit.MILLISECONDS);
+                .scheduleWithFixedDelay(() -> closeIfDue(context), CHECK_MS, CHECK_MS, TimeUnit.MILLISECONDS);
     }
 
     @Override
@@ -62,10 +64,13 @@ final class ProbeConnection extends ChannelInboundHandlerAdapter {
         long now = System.nanoTime();
         long crowdedMs = silent ? SILENT_MS : CROWDED_IDLE_MS;
         long idleMs = connections.isCrowded() ? crowdedMs : IDLE_MS;
-        if (timeouts.idleNanos(now) >= TimeUnit.MILLISECONDS.toNanos(idleMs)
-                || now - openedNanos >= TimeUnit.MILLISECONDS.toNanos(LIFETIME_MS)) {
+        boolean due = timeouts.idleNanos(now) >= TimeUnit.MILLISECONDS.toNanos(idleMs)
+                || now - openedNanos >= TimeUnit.MILLISECONDS.toNanos(LIFETIME_MS);
+        // After a stall of the event loop, a request may be waiting. It is read before the next check.
+        if (due && wasDue) {
             var unused = context.close();
         }
+        wasDue = due;
     }
 
     @Override
