@@ -53,7 +53,7 @@ END {
     # The heap gets a share of what the fixed part leaves: the JVM itself, compiled code, classes and threads.
     fixed = voter ? (small ? 76 : 110) : (small ? 48 : 64)
     if (voter) heap = max(32, min((mib - fixed) * 5 / 8, min(mib / 2, 2048)))
-    else heap = max(16, min((mib - fixed) / 2, max(48, min(mib / 8, 256))))
+    else heap = max(16, min((mib - fixed) / 2, max(80, min(mib / 8, 256))))
     if (mib < 250 && "MinRAMPercentage" in user) heap = mib * user["MinRAMPercentage"] / 100
     if ("MaxRAMPercentage" in user) heap = mib * user["MaxRAMPercentage"] / 100
     for (flag in user) if (flag ~ /(Heap|New)Size$/) heap = max(heap, user[flag] * (flag ~ /New/ ? 2 : 1))
