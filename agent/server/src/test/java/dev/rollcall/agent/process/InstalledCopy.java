@@ -50,6 +50,13 @@ final class InstalledCopy {
         return builder.start();
     }
 
+    /** Creates the AppCDS archives, as the package and the image have them. */
+    void createArchives(Path log) throws IOException, InterruptedException {
+        if (start(List.of(), Map.of(), log, "archive").waitFor() != 0) {
+            throw new AssertionError(Files.readString(log));
+        }
+    }
+
     /** AppCDS archives and temporary files. */
     List<Path> createdFiles() throws IOException {
         try (Stream<Path> scratch = Files.list(temporary);

@@ -25,7 +25,7 @@ final class LimitedAgent implements AutoCloseable {
     private final @Nullable MemoryGroup group;
     private Process process;
 
-    /** Starts the agent, without an AppCDS archive. */
+    /** Starts the agent. */
     LimitedAgent(InstalledCopy copy, int limitMiB, int clientPort, Path log, String... flags) throws IOException {
         this.monitor = new AgentMonitor(clientPort);
         this.copy = copy;
@@ -45,7 +45,7 @@ final class LimitedAgent implements AutoCloseable {
     }
 
     private Process start() throws IOException {
-        String options = "-Xshare:auto" + (group == null ? " -XX:MaxRAM=" + limitMiB + "m" : "");
+        String options = group == null ? "-XX:MaxRAM=" + limitMiB + "m" : "";
         return copy.start(
                 group == null ? List.of() : group.command(), Map.of("ROLLCALL_JAVA_OPTS", options), log, flags);
     }

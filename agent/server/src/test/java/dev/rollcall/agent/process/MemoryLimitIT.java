@@ -69,9 +69,7 @@ class MemoryLimitIT {
     private InstalledCopy installation(boolean archived) throws Exception {
         InstalledCopy copy = new InstalledCopy(directory);
         if (archived) {
-            Process creation = copy.start(List.of(), Map.of(), directory.resolve("archive.log"), "archive");
-            assertTrue(creation.waitFor(START_S, TimeUnit.SECONDS));
-            assertEquals(0, creation.exitValue(), () -> text(directory.resolve("archive.log")));
+            copy.createArchives(directory.resolve("archive.log"));
         }
         return copy;
     }

@@ -44,6 +44,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -77,6 +78,8 @@ class RecordFloodIT {
             "/resolve?name=tag.%s&type=SRV",
             "/resolve?name=1.0.0.127.in-addr.arpa.&type=PTR");
 
+    private static InstalledCopy copy;
+
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final Vertx vertx = Vertx.vertx();
@@ -90,9 +93,14 @@ class RecordFloodIT {
     private EtcdClient store;
     private volatile boolean stopped;
 
+    @BeforeAll
+    static void install(@TempDir Path directory) throws Exception {
+        copy = new InstalledCopy(directory);
+        copy.createArchives(directory.resolve("archive.log"));
+    }
+
     @BeforeEach
     void start(@TempDir Path directory) throws IOException {
-        InstalledCopy copy = new InstalledCopy(directory);
         String peer = "http://127.0.0.1:" + ports.get(1);
         voter = new LimitedAgent(
                 copy,
