@@ -48,6 +48,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
 
 /**
  * Serves etcd v3 calls on a member that holds the store. Any member accepts any call; requests that need the leader are
@@ -68,8 +69,12 @@ public final class MemberBackend implements Backend, AutoCloseable {
             Context context, WatchHub watches, LeaderMonitor leaderLoss, Set<ServedStream> streams) {
         /** Ends all streams with an error after which clients open them again. Any thread. */
         void endStreams() {
-            context.runOnContext(
-                    nothing -> List.copyOf(streams).forEach(stream -> stream.end(EtcdError.STOPPED.exception())));
+            try {
+                context.runOnContext(
+                        nothing -> List.copyOf(streams).forEach(stream -> stream.end(EtcdError.STOPPED.exception())));
+            } catch (RejectedExecutionException terminated) {
+                // The connections of the streams have ended with their event loop.
+            }
         }
     }
 
