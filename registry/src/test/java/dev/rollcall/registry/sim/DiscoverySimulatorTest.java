@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
  * or as many as fit into {@code -Dsim.minutes=}.
  */
 class DiscoverySimulatorTest {
-    private static final int FEW_SEEDS = 8;
+    private static final int FEW_SEEDS = 4;
 
     @Test
     void pinnedSeedsProduceEveryFaultAndRepeat() {

@@ -97,8 +97,12 @@ class DiscoveryHistoryIT {
         observe();
 
         injectFaults();
-        run("member", "remove", "n2", "--endpoints=" + cluster.url(0));
-        hosts.get(2).agent.awaitExit();
+        // The cluster refuses a removal shortly after a fault.
+        Await.until("n2 is removed and has exited", 90, () -> {
+            AgentProcess.command(AgentProcess.currentJar(), "member", "remove", "n2", "--endpoints=" + cluster.url(0));
+            return !hosts.get(2).agent.alive();
+        });
+        assertTrue(hosts.get(2).agent.log().contains("removed"), hosts.get(2).agent::log);
         restart(hosts.get(3 + random.nextInt(2)));
         // The snapshot has these instances as passing, until their agents correct it.
         observations.forEach(

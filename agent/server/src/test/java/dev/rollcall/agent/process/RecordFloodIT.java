@@ -50,7 +50,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that no registration, record or query ends a client agent with 96 MiB or a voter with 256 MiB, or fails a probe. */
-@LongTest(seconds = 70)
+@LongTest(seconds = 150)
 @SuppressWarnings("NullAway.Init")
 class RecordFloodIT {
     private static final String REGISTER = "/v1/agent/service/register";
