@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
  * or as many as fit into {@code -Dsim.minutes=}.
  */
 class DiscoverySimulatorTest {
-    private static final int FEW_SEEDS = 4;
+    private static final int FEW_RUNS = 4;
 
     @Test
     void pinnedSeedsProduceEveryFaultAndRepeat() {
@@ -39,7 +39,7 @@ class DiscoverySimulatorTest {
         int runs = 0;
         do {
             events += SeedRun.run(first + runs++).events();
-        } while (only == null && (runs < FEW_SEEDS || System.nanoTime() - endNanos < 0));
+        } while (only == null && (runs < FEW_RUNS || System.nanoTime() - endNanos < 0));
         System.out.println("simulated " + runs + " seeds from " + first + ", with " + events + " events");
     }
 }

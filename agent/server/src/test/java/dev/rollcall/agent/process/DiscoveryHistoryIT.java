@@ -160,12 +160,10 @@ class DiscoveryHistoryIT {
                 unhealthy.remove(other.id);
             }
             other.report(recovers);
-            Await.until(
-                    host.id + " has expired",
-                    () -> other.monitor
-                            .get("/v1/services/web/history?limit=1&instance=" + host.id)
-                            .body()
-                            .contains("\"expired\""));
+            Await.until(host.id + " has expired", () -> {
+                HttpResponse<String> all = other.monitor.get("/v1/instances");
+                return all.statusCode() == 200 && !all.body().contains(host.id);
+            });
             host.agent.signal("CONT");
             awaitAgreement();
         }
