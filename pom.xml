@@ -476,6 +476,7 @@
                 <goal>integration-test</goal>
               </goals>
               <configuration>
+                <argLine>-XX:+UseSerialGC -Xmx1g ${test.jit} ${test.jvmArgs}</argLine>
                 <excludedGroups>long</excludedGroups>
                 <forkCount>2</forkCount>
               </configuration>

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Follows {@code docs/upgrading.md} from each release to this build and back, under writers and a gateway. */
-@LongTest(seconds = 80, always = true)
+@LongTest(seconds = 115, always = true)
 class RollingUpgradeIT {
     private static final int WRITES = 50;
     private static final int REQUESTS = 10;

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code rollcall doctor} on real agents in which something is wrong. */
+@LongTest(seconds = 45)
 class DoctorIT {
     private final ByteArrayOutputStream output = new ByteArrayOutputStream();
 
