@@ -199,7 +199,8 @@ class OverloadIT {
     @Test
     void survivesAllLoadsTogether() throws Exception {
         fill();
-        fillIndex(0.9);
+        // The rest is room for the revisions of the writes below, 7.4 MB if none is refused.
+        fillIndex(0.87);
         try (BackgroundClient wellBehaved =
                         new BackgroundClient(agent.clientPort()).ignoring("too many requests", "request timed out");
                 MisbehavingClients idle = new MisbehavingClients(agent.clientPort(), 50, 1 << 16);
@@ -240,7 +241,7 @@ class OverloadIT {
     /** Writes keys until this fraction of the index quota is used. */
     private void fillIndex(double part) throws Exception {
         try (Flood flood = new Flood(agent.clientPort(), 8)) {
-            int each = 50_000;
+            int each = 5_000;
             for (int at = 0;
                     vitals.metric("rollcall_index_bytes") < part * vitals.metric("rollcall_index_quota_bytes");
                     at += each) {
