@@ -17,6 +17,8 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -210,5 +212,22 @@ class TypedFlagsTest {
                 config.discovery().services().get(0).checks().get(0).action());
         String warnings = config.log().warnings().toString();
         assertTrue(warnings.contains(warning == null ? "[]" : warning), warnings);
+    }
+
+    /** Exit code 1 is a warning, which gets traffic. */
+    @Test
+    void commandInTheManualCanFail() throws Exception {
+        Matcher example =
+                Pattern.compile("--check \"(exec:.*?)\"").matcher(Files.readString(Path.of("../../docs/discovery.md")));
+        assertTrue(example.find());
+        AgentConfig config = load("--service a --service-port 1", Map.of("ROLLCALL_APP_CHECK", example.group(1)));
+        CheckAction action =
+                config.discovery().services().get(0).checks().get(0).action();
+
+        assertEquals(
+                2,
+                new ProcessBuilder(((CheckAction.Command) action).args())
+                        .start()
+                        .waitFor());
     }
 }
