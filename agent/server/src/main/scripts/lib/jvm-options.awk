@@ -2,7 +2,8 @@
 # does not start. Sizes are in MiB.
 #
 #   input      /proc/meminfo, /proc/self/cgroup, and what a JVM with the user's options prints for -XX:+PrintFlagsFinal
-#   variables  role: voter, client or auto; release: the file of that name in the JDK; cgroups: where control groups are mounted
+#   variables  role: voter, client or auto; release: the file of that name in the JDK; cgroups: where control groups are mounted;
+#              archived: yes if there is a current AppCDS archive
 #   output     the memory that the process may use, and the options
 
 function min(a, b) { return a < b ? a : b }
@@ -54,6 +55,7 @@ END {
     fixed = voter ? (small ? 76 : 110) : (small ? 48 : 64)
     if (voter) heap = max(32, min((mib - fixed) * 5 / 8, min(mib / 2, 2048)))
     else heap = max(16, min((mib - fixed) / 2, max(80, min(mib / 8, 256))))
+    if (!voter && small && archived == "yes") heap += 6 # the classes of an archive are pages of a file
     if (mib < 250 && "MinRAMPercentage" in user) heap = mib * user["MinRAMPercentage"] / 100
     if ("MaxRAMPercentage" in user) heap = mib * user["MaxRAMPercentage"] / 100
     for (flag in user) if (flag ~ /(Heap|New)Size$/) heap = max(heap, user[flag] * (flag ~ /New/ ? 2 : 1))
@@ -75,6 +77,10 @@ END {
         # garbage out of the old generation. A small heap has no room to spare for them.
         if (voter && heap >= 64) add("SurvivorRatio=3 TargetSurvivorRatio=90 MaxTenuringThreshold=2")
     }
+    # Lists that wait for slow clients, and caches of queries, are given up only when the heap is full.
+    add("SoftRefLRUPolicyMSPerMB=60000")
+    # Without an archive, classes take 25 MiB. The smallest agents then have no room for C2 and its profiles.
+    if (!voter && mib < 112 && archived != "yes" && names !~ /Tiered/) add("TieredStopAtLevel=1")
     # The memory of C2 grows with the size of a compilation.
     if (small) add("MaxNodeLimit=10000 NodeLimitFudgeFactor=500")
     if (small && names !~ /Code(Cache|Heap)/) add("ReservedCodeCacheSize=32m")

@@ -13,6 +13,10 @@ public final class Footprint {
     private static final int STRING_BYTES = 44;
     /** An instance with its details and its place in a table. */
     private static final int INSTANCE_BYTES = 400;
+    /** The same for an instance that shares its texts, measured: 170 bytes, and its place in the indexes of queries. */
+    private static final int SHARING_INSTANCE_BYTES = 280;
+    /** The names of the fields of an instance in JSON. */
+    private static final int JSON_BYTES = 200;
     /** An entry of a map, the summary of a check, or a tag's entry in an index. */
     private static final int ENTRY_BYTES = 48;
     /** A registration with its lease and its last record, or a running check with a short output. */
@@ -42,6 +46,28 @@ public final class Footprint {
     /** Returns how much of a check's output an agent with so many checks keeps. */
     public static int maxOutputCharacters(int checks) {
         return (int) Math.max(256, Math.min(REGISTRATION_BYTES / 8 / Math.max(1, checks), 4_096));
+    }
+
+    /** Returns the memory of an instance without the texts that it shares with others in a table. */
+    public static long ofSharing(Instance instance) {
+        InstanceDetails details = instance.details();
+        int references = instance.tags().size() + 2 * instance.meta().size();
+        long own = SHARING_INSTANCE_BYTES
+                + of(instance.id(), instance.address(), instance.agent().id(), details.reason())
+                + (details.agentAddress().equals(instance.address()) ? 0 : of(details.agentAddress()))
+                + (references == 0 ? 0 : ENTRY_BYTES + 4L * references);
+        long json = JSON_BYTES + 3L * references + JsonSize.of(instance.zone()) + JsonSize.of(details.consul());
+        for (String tag : instance.tags()) {
+            json += JsonSize.of(tag);
+        }
+        for (Map.Entry<String, String> pair : instance.meta().entrySet()) {
+            json += JsonSize.of(pair.getKey()) + JsonSize.of(pair.getValue());
+        }
+        for (CheckSummary check : details.checks()) {
+            own += ENTRY_BYTES + of(check.id());
+            json += ENTRY_BYTES + JsonSize.of(check.name()) + JsonSize.of(check.type());
+        }
+        return Math.max(own, json);
     }
 
     static long of(Instance instance) {
@@ -90,7 +116,8 @@ public final class Footprint {
         return bytes;
     }
 
-    private static long of(String... texts) {
+    /** Returns the memory of texts. */
+    public static long of(String... texts) {
         long bytes = 0;
         for (String text : texts) {
             bytes += text.isEmpty() ? 0 : STRING_BYTES + JsonSize.of(text);

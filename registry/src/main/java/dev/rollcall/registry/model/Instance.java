@@ -34,7 +34,7 @@ public record Instance(
             HostPort.requirePort("service port", port);
         }
         tags = List.copyOf(tags);
-        meta = InstanceRecord.ordered(meta);
+        meta = SmallMap.copyOf(meta);
     }
 
     /**

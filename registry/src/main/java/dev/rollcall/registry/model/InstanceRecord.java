@@ -3,8 +3,6 @@ package dev.rollcall.registry.model;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
@@ -126,11 +124,6 @@ public final class InstanceRecord {
                     + instance.service() + "/" + instance.id());
         }
         return instance;
-    }
-
-    /** Returns an unmodifiable copy that keeps the order, so that equal maps encode to equal JSON. */
-    static Map<String, String> ordered(Map<String, String> meta) {
-        return meta.isEmpty() ? Collections.emptyMap() : Collections.unmodifiableMap(new LinkedHashMap<>(meta));
     }
 
     private static JsonObject json(Map<String, String> meta) {

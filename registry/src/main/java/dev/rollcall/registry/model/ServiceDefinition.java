@@ -63,7 +63,7 @@ public record ServiceDefinition(
         tags.forEach(tag -> requireFilled("tag", tag));
         tags = List.copyOf(tags);
         meta.keySet().forEach(key -> requireFilled("metadata key", key));
-        meta = InstanceRecord.ordered(meta);
+        meta = SmallMap.copyOf(meta);
         if (ttlSeconds < MIN_TTL_SECONDS || ttlSeconds > MAX_TTL_SECONDS) {
             throw new InvalidServiceException(
                     "ttl of " + ttlSeconds + "s is out of range: use whole seconds from 2s to 24h");

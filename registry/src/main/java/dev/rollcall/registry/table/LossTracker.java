@@ -2,7 +2,7 @@ package dev.rollcall.registry.table;
 
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.registry.port.KeyValue.Pair;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -30,8 +31,9 @@ final class LossTracker {
     private final LongSupplier clockMs;
     /** Stored instances of each service that also has suspects. */
     private final Map<String, List<Instance>> storedOfProtected = new HashMap<>();
-    /** Keys of records without a lease. */
-    private final Set<String> withoutLease = new HashSet<>();
+    /** Instances whose record has no lease. */
+    private final Set<Instance> withoutLease =
+            new TreeSet<>(Comparator.comparing(Instance::service).thenComparing(Instance::id));
     /** Services with losses for which {@link #decide} has not been called. */
     private final Set<String> undecided = new HashSet<>();
     /** When each protected service was last looked up. */
@@ -43,19 +45,18 @@ final class LossTracker {
         this.clockMs = clockMs;
     }
 
-    void written(Pair pair, Instance instance) {
-        if (pair.lease() == 0) {
-            withoutLease.add(pair.key());
-        } else {
-            withoutLease.remove(pair.key());
+    void written(Instance instance, boolean hasLease) {
+        withoutLease.remove(instance);
+        if (!hasLease) {
+            withoutLease.add(instance);
         }
         protection.registered(instance, clockMs.getAsLong());
     }
 
-    /** @param last the instance before the deletion; null if there was none */
-    void deleted(String key, @Nullable Instance last) {
-        boolean expires = !withoutLease.remove(key);
-        if (expires && last != null && last.isEndpoint()) {
+    /** @param mayKeep false if the instance must not become a suspect */
+    void deleted(Instance last, boolean mayKeep) {
+        boolean expires = !withoutLease.remove(last);
+        if (expires && mayKeep && last.isEndpoint()) {
             protection.lost(last, clockMs.getAsLong());
             undecided.add(last.service());
         }

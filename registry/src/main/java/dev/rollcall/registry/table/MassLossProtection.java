@@ -115,7 +115,7 @@ final class MassLossProtection {
             losses++;
             bytes += loss.bytes;
             Set<Loss> neighbours = lossesByAddress.computeIfAbsent(address(instance), ignored -> new LinkedHashSet<>());
-            Collection<Instance> remaining = stored.at(address(instance));
+            Collection<Instance> remaining = stored.at(instance);
             neighbours.forEach(other -> loss.noteSharing(other.instance));
             remaining.forEach(loss::noteSharing);
             neighbours.add(loss);

@@ -1,48 +1,42 @@
 package dev.rollcall.registry.table;
 
 import dev.rollcall.registry.model.Instance;
-import java.util.Collection;
+import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeSet;
 
-/** The stored instances of all services by {@code host:port}. Confined to one thread. */
+/** The stored instances of all services by host and port. Confined to one thread. */
 final class StoredAddresses {
-    private static final Comparator<Instance> BY_KEY =
-            Comparator.comparing(Instance::service).thenComparing(Instance::id);
+    private static final Comparator<Instance> BY_ADDRESS =
+            Comparator.comparing(Instance::address).thenComparingInt(Instance::port);
 
-    /** Nearly every address has one instance, for which an immutable list is the smallest. Several are in a sorted set. */
-    private final Map<String, Collection<Instance>> instances = new HashMap<>();
+    /** Takes a third of the memory of a map from {@code host:port}. */
+    private final TreeSet<Instance> instances =
+            new TreeSet<>(BY_ADDRESS.thenComparing(Instance::service).thenComparing(Instance::id));
 
-    Collection<Instance> at(String hostPort) {
-        return instances.getOrDefault(hostPort, List.of());
+    /** Returns the stored instances with the host and port of this one. */
+    List<Instance> at(Instance instance) {
+        List<Instance> found = new ArrayList<>();
+        for (Iterable<Instance> side :
+                List.of(instances.headSet(instance, false).descendingSet(), instances.tailSet(instance, true))) {
+            for (Instance other : side) {
+                if (BY_ADDRESS.compare(other, instance) != 0) {
+                    break;
+                }
+                found.add(other);
+            }
+        }
+        return found;
     }
 
     void add(Instance instance) {
-        instances.merge(instance.hostPort(), List.of(instance), (before, added) -> {
-            Collection<Instance> all = changeable(before);
-            all.addAll(added);
-            return all;
-        });
+        instances.remove(instance);
+        instances.add(instance);
     }
 
     void remove(Instance instance) {
-        instances.computeIfPresent(instance.hostPort(), (address, before) -> {
-            Collection<Instance> others = changeable(before);
-            others.remove(instance);
-            return others.isEmpty() ? null : others;
-        });
-    }
-
-    private static Collection<Instance> changeable(Collection<Instance> some) {
-        if (some instanceof TreeSet) {
-            return some;
-        }
-        Collection<Instance> set = new TreeSet<>(BY_KEY);
-        set.addAll(some);
-        return set;
+        instances.remove(instance);
     }
 
     void clear() {

@@ -11,6 +11,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -119,10 +120,12 @@ final class TableModel {
 
     /** A list that is being read. Keeps no values, and shares unchanged instances with the current content. */
     final class Load {
-        private final Map<String, SortedMap<String, Instance>> listed = new HashMap<>();
+        private final Map<String, SortedMap<String, Instance>> listed = new TreeMap<>();
         private final Map<String, Long> indexes = new HashMap<>();
-        /** The listed records and the keys without an id, without their values. */
-        private final List<Pair> keys = new ArrayList<>();
+        /** The listed instances whose record has no lease. */
+        private final Set<Instance> withoutLease = Collections.newSetFromMap(new IdentityHashMap<>());
+        /** Keys without an id that were written after the current content. */
+        private final List<String> otherKeys = new ArrayList<>();
 
         private TableSpace listedSpace = new TableSpace();
         private long changedBytes;
@@ -134,7 +137,8 @@ final class TableModel {
             listedSpace = new TableSpace();
             listed.clear();
             indexes.clear();
-            keys.clear();
+            withoutLease.clear();
+            otherKeys.clear();
         }
 
         boolean isCancelled() {
@@ -146,39 +150,42 @@ final class TableModel {
                 return;
             }
             InstanceName name = InstanceName.of(pair.key());
-            boolean kept = name == null
-                    ? views.containsKey(pair.key().substring(InstanceRecord.INSTANCES.length()))
-                    : add(name, records.decode(pair));
-            if (kept) {
-                keys.add(new Pair(pair.key(), "", pair.createRevision(), pair.modRevision(), pair.lease()));
-            }
-            if (name != null && (kept || views.containsKey(name.service()))) {
+            if (name == null) {
+                boolean known = views.containsKey(pair.key().substring(InstanceRecord.INSTANCES.length()));
+                if (known && pair.modRevision() > snapshot.revision()) {
+                    otherKeys.add(pair.key());
+                }
+            } else if (add(records.decode(pair), pair.lease()) || views.containsKey(name.service())) {
                 indexes.merge(name.service(), pair.modRevision(), Math::max);
             }
         }
 
-        private boolean add(InstanceName name, @Nullable Instance decoded) {
+        private boolean add(@Nullable Instance decoded, long lease) {
             if (decoded == null) {
                 return false;
             }
             Instance known = equalStored(decoded);
-            long size = known == null ? decoded.heapBytes() : 0;
+            long size = known == null ? listedSpace.sizeOf(decoded) : 0;
             if (size > 0 && changedBytes + size > spareBytes() && listedSpace.bytes() + size <= maxBytes) {
                 // It fits into the next list, when the current content is gone.
                 listedSpace.omit(decoded, 0);
                 return false;
             }
-            Instance instance = known == null ? decoded : known;
+            Instance instance = known == null ? listedSpace.share(space.share(decoded)) : known;
             if (!listedSpace.add(instance, maxBytes, this::remove)) {
                 return false;
             }
             changedBytes += size;
-            instancesOf(name.service()).put(name.id(), instance);
+            instancesOf(instance.service()).put(instance.id(), instance);
+            if (lease == 0) {
+                withoutLease.add(instance);
+            }
             return true;
         }
 
         private void remove(Instance displaced) {
             instancesOf(displaced.service()).remove(displaced.id());
+            withoutLease.remove(displaced);
             changedBytes -= equalStored(displaced) == null ? displaced.heapBytes() : 0;
         }
 
@@ -248,17 +255,9 @@ final class TableModel {
                 }
             }
         }
-        for (Pair pair : load.keys) {
-            InstanceName name = InstanceName.of(pair.key());
-            Instance instance = name == null
-                    ? null
-                    : listed.getOrDefault(name.service(), Collections.emptySortedMap())
-                            .get(name.id());
-            if (instance != null) {
-                losses.written(pair, instance);
-            } else if (name == null && pair.modRevision() > snapshot.revision()) {
-                losses.otherKeyWritten(pair.key());
-            }
+        load.otherKeys.forEach(losses::otherKeyWritten);
+        for (SortedMap<String, Instance> instances : listed.values()) {
+            instances.values().forEach(instance -> losses.written(instance, !load.withoutLease.contains(instance)));
         }
         losses.decide(name -> listed.getOrDefault(name, Collections.emptySortedMap()));
         // The views of all services are replaced.
@@ -267,8 +266,7 @@ final class TableModel {
 
     /** @param deleted whether the record is gone from the store, and not only from this table */
     private void removed(Instance last, boolean deleted) {
-        losses.deleted(
-                InstanceRecord.instanceKey(last.service(), last.id()), deleted && hasRoomForLoss(last) ? last : null);
+        losses.deleted(last, deleted && hasRoomForLoss(last));
     }
 
     /**
@@ -291,7 +289,7 @@ final class TableModel {
             Instance instance = change.deleted() ? null : records.decode(pair);
             if (name.isLegal()) {
                 indexes.merge(name.service(), pair.modRevision(), Math::max);
-                apply(change, name, instance, touched);
+                apply(change, name, instance == null ? null : space.share(instance), touched);
             }
         }
         losses.decide(name -> touched.getOrDefault(name, Collections.emptySortedMap()));
@@ -320,7 +318,7 @@ final class TableModel {
             }
             return;
         }
-        losses.written(pair, instance);
+        losses.written(instance, pair.lease() != 0);
         boolean added = space.add(instance, storedLimit(), displaced -> {
             touched.computeIfAbsent(displaced.service(), this::storedInstances).remove(displaced.id());
             losses.changing(displaced);

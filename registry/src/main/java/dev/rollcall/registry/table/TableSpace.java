@@ -1,5 +1,6 @@
 package dev.rollcall.registry.table;
 
+import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.Instance;
 import java.util.Comparator;
 import java.util.TreeSet;
@@ -16,7 +17,10 @@ final class TableSpace {
     private final TreeSet<Large> large = new TreeSet<>(Comparator.comparingLong(Large::bytes)
             .thenComparing(entry -> entry.instance().service())
             .thenComparing(entry -> entry.instance().id()));
-    private long bytes;
+    private final SharedTexts texts = new SharedTexts();
+    /** Without the shared texts. */
+    private long ownBytes;
+
     private Omissions omissions = Omissions.NONE;
     private long omittedBytes;
     /** Free memory after the last omission. */
@@ -25,7 +29,21 @@ final class TableSpace {
     private record Large(long bytes, Instance instance) {}
 
     long bytes() {
-        return bytes;
+        return ownBytes + texts.bytes();
+    }
+
+    /** Returns an equal instance that shares its texts with those in the table. Large ones share none. */
+    Instance share(Instance instance) {
+        return isLarge(instance) ? instance : texts.share(instance);
+    }
+
+    /** Returns the memory that an instance would add. */
+    long sizeOf(Instance instance) {
+        return isLarge(instance) ? instance.heapBytes() : Footprint.ofSharing(instance) + texts.missingBytes(instance);
+    }
+
+    private static boolean isLarge(Instance instance) {
+        return instance.heapBytes() > LARGE_BYTES;
     }
 
     Omissions omissions() {
@@ -33,25 +51,29 @@ final class TableSpace {
     }
 
     /**
-     * Adds an instance, or leaves it out and returns false.
+     * Adds a result of {@link #share}, or leaves it out and returns false.
      *
      * @param limit of all instances
      * @param displaced receives the instances that are left out instead
      */
     boolean add(Instance instance, long limit, Consumer<Instance> displaced) {
-        long size = instance.heapBytes();
-        while (size <= LARGE_BYTES && bytes + size > limit && !large.isEmpty()) {
+        long size = sizeOf(instance);
+        boolean ordinary = !isLarge(instance);
+        while (ordinary && bytes() + size > limit && !large.isEmpty()) {
             Instance largest = large.last().instance();
             remove(largest);
-            omit(largest, limit - bytes - size);
+            omit(largest, limit - bytes() - size);
             displaced.accept(largest);
         }
-        if (bytes + size > limit) {
-            omit(instance, limit - bytes);
+        if (bytes() + size > limit) {
+            omit(instance, limit - bytes());
             return false;
         }
-        bytes += size;
-        if (size > LARGE_BYTES) {
+        if (ordinary) {
+            ownBytes += Footprint.ofSharing(instance);
+            texts.add(instance);
+        } else {
+            ownBytes += size;
             large.add(new Large(size, instance));
         }
         return true;
@@ -59,14 +81,19 @@ final class TableSpace {
 
     void remove(Instance instance) {
         long size = instance.heapBytes();
-        bytes -= size;
-        large.remove(new Large(size, instance));
+        if (size <= LARGE_BYTES) {
+            ownBytes -= Footprint.ofSharing(instance);
+            texts.remove(instance);
+        } else {
+            ownBytes -= size;
+            large.remove(new Large(size, instance));
+        }
     }
 
     /** @param freeBytes free memory with which a new list would leave it out again */
     void omit(Instance instance, long freeBytes) {
         omissions = omissions.with(instance.service(), 1);
-        omittedBytes += instance.heapBytes();
+        omittedBytes += sizeOf(instance);
         insufficientBytes = freeBytes;
     }
 
@@ -80,7 +107,7 @@ final class TableSpace {
 
     /** Whether a new list would be complete, or hold much more. */
     boolean isListUseful(long limit) {
-        long free = limit - bytes;
+        long free = limit - bytes();
         return !omissions.isEmpty()
                 && (omissions.count() <= 0 || (free > insufficientBytes && free >= Math.min(omittedBytes, limit / 8)));
     }

@@ -7,12 +7,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.registry.fixture.Records;
 import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Listing;
 import dev.rollcall.registry.port.KeyValue.Pair;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -150,9 +155,40 @@ class TableLimitTest {
         assertEquals(0, model.bytes());
     }
 
+    @Test
+    void instancesHoldEqualTextsOnce() {
+        model.setMaxBytes(700_000);
+        for (int pass = 0; pass < 3; pass++) {
+            watching = pass != 1;
+            for (int i = 0; i < 1_000; i++) {
+                Instance instance = Instance.builder("s" + i % 10, "instance-" + i, new AgentIdentity("agent-" + i, 1))
+                        .address("10.0." + i / 250 + "." + i % 250, 8080 + (i < 100 ? pass : 0))
+                        .zone("eu-west-1a")
+                        .tags(List.of("production", "http"))
+                        .meta(Map.of("version", "1.2.3", "team", "payments", "runtime", "jvm"))
+                        .build();
+                write(Records.key(instance.service(), instance.id()), Records.value(instance));
+            }
+            list();
+
+            assertFalse(model.snapshot().isIncomplete());
+            Set<String> objects = Collections.newSetFromMap(new IdentityHashMap<>());
+            model.snapshot()
+                    .services()
+                    .forEach(view -> view.instances().forEach(instance -> {
+                        objects.addAll(instance.tags());
+                        objects.addAll(instance.meta().values());
+                    }));
+            assertEquals(5, objects.size());
+        }
+        List.copyOf(store.keySet()).forEach(this::delete);
+        assertEquals(0, model.bytes());
+    }
+
     private void assertWithinLimit() {
         long held = model.snapshot().services().stream()
-                .mapToLong(ServiceView::heapBytes)
+                .flatMap(view -> view.instances().stream())
+                .mapToLong(Footprint::ofSharing)
                 .sum();
         assertTrue(held <= MAX_BYTES + MAX_BYTES / 4, held + " bytes");
     }

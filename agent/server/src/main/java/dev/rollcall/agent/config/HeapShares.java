@@ -17,7 +17,7 @@ public record HeapShares(long heapBytes, long acceptedRequestBytes) {
     private static final long CONNECTION_BYTES = 64 << 10;
 
     /** An idle agent with its registrations, and one message of the largest size that is being decoded. */
-    private static final long BASE_BYTES = 18 * MIB;
+    private static final long BASE_BYTES = 15 * MIB;
 
     private static final long MAX_COUNT = 100_000;
 
