@@ -34,6 +34,9 @@ public record DnsAnswer(
     @Deprecated(since = "0.2.0")
     public static final int NXDOMAIN = 3;
 
+    /** Records that a response holds in memory at once. As JSON, one takes up to 2 KiB. */
+    private static final long MAX_RECORDS = Runtime.getRuntime().maxMemory() / 32_768;
+
     /**
      * Creates an answer.
      *
@@ -91,7 +94,7 @@ public record DnsAnswer(
     /** Returns this answer with the answer for its {@link #alias} appended. */
     DnsAnswer withTarget(DnsAnswer target) {
         List<DnsRecord> all = new ArrayList<>(answers);
-        for (int position = 0; position < target.answers().size(); position++) {
+        for (int position = 0; position < Math.min(target.answers().size(), MAX_RECORDS); position++) {
             all.add(target.answer(position));
         }
         return new DnsAnswer(code, name, type, List.copyOf(all), 0, authority);
@@ -119,7 +122,7 @@ public record DnsAnswer(
         JsonArray answer = new JsonArray();
         JsonArray additional = new JsonArray();
         String owner = name;
-        for (int position = 0; position < answers.size(); position++) {
+        for (int position = 0; position < Math.min(answers.size(), MAX_RECORDS); position++) {
             DnsRecord next = answer(position);
             answer.add(json(owner, next));
             owner = next.type().equals(DnsRecordType.CNAME) ? next.data() : owner;
@@ -129,7 +132,7 @@ public record DnsAnswer(
         }
         JsonObject json = new JsonObject()
                 .put("Status", code.intValue())
-                .put("TC", false)
+                .put("TC", answers.size() > MAX_RECORDS)
                 .put("RD", true)
                 .put("RA", false)
                 .put("AD", false)

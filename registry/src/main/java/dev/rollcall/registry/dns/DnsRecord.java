@@ -80,7 +80,8 @@ public record DnsRecord(
             String data,
             ByteBuf content,
             @Nullable DnsRecord address) {
-        ByteBuf kept = Unpooled.unreleasableBuffer(content.asReadOnly());
+        ByteBuf kept = Unpooled.unreleasableBuffer(
+                Unpooled.wrappedBuffer(ByteBufUtil.getBytes(content)).asReadOnly());
         return new DnsRecord(new DefaultDnsRawRecord(name, type, ttlSeconds, kept), data, address);
     }
 

@@ -122,13 +122,14 @@ public final class DnsZone {
         if (instances.isEmpty()) {
             return null;
         }
-        List<DnsRecord> names = new ArrayList<>();
-        if (question.type().equals(DnsRecordType.PTR)) {
-            for (Instance instance : instances) {
-                String name = EndpointGroup.instanceName(instance, serviceSuffix);
-                names.add(DnsRecord.name(question.name(), DnsRecordType.PTR, question.ttlSeconds(), name, null));
-            }
-        }
+        List<DnsRecord> names = EndpointGroup.onDemand(
+                question.type().equals(DnsRecordType.PTR) ? instances : List.of(),
+                instance -> DnsRecord.name(
+                        question.name(),
+                        DnsRecordType.PTR,
+                        question.ttlSeconds(),
+                        EndpointGroup.instanceName(instance, serviceSuffix),
+                        null));
         return existing(question, question.name(), names);
     }
 

@@ -2,10 +2,17 @@ package dev.rollcall.registry.dns;
 
 import dev.rollcall.registry.model.Instance;
 import io.netty.handler.codec.dns.DnsRecordType;
+import java.util.AbstractList;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The endpoints of one DNS name and their records, which are cached per type. */
@@ -13,14 +20,30 @@ final class EndpointGroup {
     /** Longer TXT records are not cached, because each tag of a service would have its own copy. */
     private static final int MAX_CACHED_TEXT = 4_096;
 
+    /** Memory of an SRV record with the address of its target; other records take half of it. */
+    private static final int RECORD_BYTES = 800;
+
+    /** A larger group keeps no records, but creates those of each response. */
+    private static final long MAX_CACHED_RECORDS = ServiceNamesCache.MAX_BYTES / 2 / RECORD_BYTES;
+
     private final List<Instance> endpoints;
+    private final LongConsumer onCached;
     private final String serviceSuffix;
     private volatile Prepared prepared = new Prepared(-1, List.of(), Map.of());
 
     private record Prepared(int ttlSeconds, List<DnsRecord> aliases, Map<DnsRecordType, List<DnsRecord>> records) {}
 
-    /** @param serviceSuffix suffix of service names, for example {@code service.rollcall.} */
+    /** Creates a group for one query. */
     EndpointGroup(List<Instance> endpoints, String serviceSuffix) {
+        this(endpoints, serviceSuffix, bytes -> {});
+    }
+
+    /**
+     * @param serviceSuffix suffix of service names, for example {@code service.rollcall.}
+     * @param onCached receives the memory of the records that the group keeps
+     */
+    EndpointGroup(List<Instance> endpoints, String serviceSuffix, LongConsumer onCached) {
+        this.onCached = onCached;
         this.endpoints = endpoints;
         this.serviceSuffix = serviceSuffix;
     }
@@ -73,49 +96,66 @@ final class EndpointGroup {
         List<DnsRecord> texts = List.copyOf(records.values());
         if (length <= MAX_CACHED_TEXT) {
             known.records().put(DnsRecordType.TXT, texts);
+            onCached.accept((long) texts.size() * RECORD_BYTES / 2 + 2L * length);
         }
         return texts;
     }
 
-    /**
-     * Instances on the same host have the same address, and a record must not appear twice in a response, so duplicates
-     * are removed by record data.
-     */
     private List<DnsRecord> make(DnsRecordType type, int ttlSeconds) {
-        Map<String, DnsRecord> records = new LinkedHashMap<>();
         if (type.equals(DnsRecordType.SRV)) {
-            for (Instance instance : endpoints) {
-                DnsRecord service = service(instance, ttlSeconds);
-                if (service != null) {
-                    records.put(service.data(), service);
-                }
-            }
-        } else {
-            for (Instance instance : endpoints) {
-                DnsRecord address = DnsRecord.address(serviceSuffix, ttlSeconds, instance.address());
-                if (address != null && address.type().equals(type)) {
-                    records.put(address.data(), address);
-                }
+            return distinct(instance -> service(instance, ttlSeconds), DnsRecord::data);
+        }
+        return distinct(
+                instance -> {
+                    DnsRecord address = DnsRecord.address(serviceSuffix, ttlSeconds, instance.address());
+                    return address != null && address.type().equals(type) ? address : null;
+                },
+                DnsRecord::data);
+    }
+
+    /** Instances on the same host have the same address, and a record must not appear twice in a response. */
+    private List<DnsRecord> distinct(
+            Function<Instance, @Nullable DnsRecord> recordOf, Function<DnsRecord, String> key) {
+        Set<String> keys = new HashSet<>();
+        List<Instance> owners = new ArrayList<>();
+        for (Instance instance : endpoints) {
+            DnsRecord dnsRecord = recordOf.apply(instance);
+            if (dnsRecord != null && keys.add(key.apply(dnsRecord))) {
+                owners.add(instance);
             }
         }
-        return List.copyOf(records.values());
+        List<DnsRecord> records = onDemand(owners, instance -> Objects.requireNonNull(recordOf.apply(instance)));
+        boolean keep = owners.size() <= MAX_CACHED_RECORDS;
+        onCached.accept((long) owners.size() * (keep ? RECORD_BYTES : Integer.BYTES));
+        return keep ? List.copyOf(records) : records;
+    }
+
+    /** Returns a list that creates the record of an instance whenever it is read. */
+    static List<DnsRecord> onDemand(List<Instance> instances, Function<Instance, DnsRecord> recordOf) {
+        return new AbstractList<>() {
+            @Override
+            public DnsRecord get(int index) {
+                return recordOf.apply(instances.get(index));
+            }
+
+            @Override
+            public int size() {
+                return instances.size();
+            }
+        };
     }
 
     /** Returns a CNAME for each host name; none if an endpoint has an IP address. */
     private List<DnsRecord> aliases(int ttlSeconds) {
-        Map<String, DnsRecord> aliases = new LinkedHashMap<>();
-        for (Instance instance : endpoints) {
-            if (DnsRecord.addressBytes(instance.address()) != null) {
-                return List.of();
-            }
-            if (DnsRecord.isDomainName(instance.address())) {
-                String host = withFinalDot(instance.address());
-                aliases.computeIfAbsent(
-                        DnsQuery.normalizedName(host),
-                        missing -> DnsRecord.name(serviceSuffix, DnsRecordType.CNAME, ttlSeconds, host, null));
-            }
+        if (endpoints.stream().anyMatch(instance -> DnsRecord.addressBytes(instance.address()) != null)) {
+            return List.of();
         }
-        return List.copyOf(aliases.values());
+        return distinct(
+                instance -> DnsRecord.isDomainName(instance.address())
+                        ? DnsRecord.name(
+                                serviceSuffix, DnsRecordType.CNAME, ttlSeconds, withFinalDot(instance.address()), null)
+                        : null,
+                alias -> DnsQuery.normalizedName(alias.data()));
     }
 
     private @Nullable DnsRecord service(Instance instance, int ttlSeconds) {

@@ -38,8 +38,11 @@ final class ReverseNames {
             for (Instance instance : service.instances()) {
                 byte[] address = NetUtil.createByteArrayFromIpAddressString(instance.address());
                 if (address != null) {
+                    String canonical = DnsRecord.canonical(address);
                     instances
-                            .computeIfAbsent(DnsRecord.canonical(address), ignored -> new ArrayList<>())
+                            .computeIfAbsent(
+                                    canonical.equals(instance.address()) ? instance.address() : canonical,
+                                    ignored -> new ArrayList<>(1))
                             .add(instance);
                 }
             }

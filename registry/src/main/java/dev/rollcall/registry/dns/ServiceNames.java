@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,9 +17,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class ServiceNames {
     private static final String ZONE = "zone";
+    /** Memory of an instance in the index; a tag or a zone takes four times as much. */
+    private static final int INDEX_BYTES = 64;
 
     private final ServiceView view;
     private final String serviceSuffix;
+    private final LongConsumer cached;
     private final EndpointGroup all;
     private volatile @Nullable Parts parts;
     private volatile @Nullable Endings endings;
@@ -29,11 +33,15 @@ final class ServiceNames {
     /** The ids, and the names of tags and zones. They are reversed, so that names with the same ending are neighbours. */
     private record Endings(NavigableSet<String> ids, NavigableSet<String> names) {}
 
-    /** @param serviceSuffix suffix of service names, for example {@code service.rollcall.} */
-    ServiceNames(ServiceView view, String serviceSuffix) {
+    /**
+     * @param serviceSuffix suffix of service names, for example {@code service.rollcall.}
+     * @param cached receives the memory of the records and indexes that are kept
+     */
+    ServiceNames(ServiceView view, String serviceSuffix, LongConsumer cached) {
+        this.cached = cached;
         this.view = view;
         this.serviceSuffix = serviceSuffix;
-        this.all = new EndpointGroup(view.endpoints(), serviceSuffix);
+        this.all = new EndpointGroup(view.endpoints(), serviceSuffix, cached);
     }
 
     /** Whether this index was built from the current state of the service. */
@@ -135,6 +143,7 @@ final class ServiceNames {
             instance.tags().stream().filter(DnsRecord::isDomainName).forEach(tag -> add(tags, tag, instance));
             add(zones, instance.zone(), instance);
         }
+        cached.accept(INDEX_BYTES * (instances.size() + 4L * tags.size() + 4L * zones.size()));
         return new Parts(instances, groups(tags), groups(zones));
     }
 
@@ -147,7 +156,7 @@ final class ServiceNames {
 
     private Map<String, EndpointGroup> groups(Map<String, List<Instance>> lists) {
         Map<String, EndpointGroup> groups = new HashMap<>();
-        lists.forEach((name, list) -> groups.put(name, new EndpointGroup(list, serviceSuffix)));
+        lists.forEach((name, list) -> groups.put(name, new EndpointGroup(list, serviceSuffix, cached)));
         return groups;
     }
 }

@@ -2,21 +2,25 @@ package dev.rollcall.registry.dns;
 
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.TableSnapshot;
+import java.lang.ref.SoftReference;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps the {@link ServiceNames} of the services that were queried. Thread-safe. */
+/**
+ * Keeps the {@link ServiceNames} of the services that were queried. They are softly referenced, because an outdated one holds
+ * instances that the table has dropped. Thread-safe.
+ */
 final class ServiceNamesCache {
-    private static final int MAX_SERVICES = 10_000;
+    /** Memory of records and indexes. All are dropped when this much has been built. */
+    static final long MAX_BYTES = Runtime.getRuntime().maxMemory() / 16;
 
-    /** An outdated entry holds instances that the table has dropped. Such entries are removed after this many new bytes. */
-    private static final long SWEEP_BYTES = Runtime.getRuntime().maxMemory() / 32;
+    private static final int SERVICE_BYTES = 400;
 
     private final String serviceSuffix;
-    private final Map<String, ServiceNames> byLabel = new ConcurrentHashMap<>();
-    private final AtomicLong addedBytes = new AtomicLong();
+    private final Map<String, SoftReference<ServiceNames>> byLabel = new ConcurrentHashMap<>();
+    private final AtomicLong builtBytes = new AtomicLong();
 
     ServiceNamesCache(String serviceSuffix) {
         this.serviceSuffix = serviceSuffix;
@@ -30,26 +34,25 @@ final class ServiceNamesCache {
     /** Returns null if the service has no instances. */
     @Nullable
     ServiceNames get(TableSnapshot snapshot, String label) {
-        ServiceNames names = byLabel.get(label);
+        SoftReference<ServiceNames> kept = byLabel.get(label);
+        ServiceNames names = kept == null ? null : kept.get();
         ServiceView view = snapshot.service(names == null ? service(label) : names.service());
         if (view.instances().isEmpty()) {
             byLabel.remove(label);
             return null;
         }
         if (names == null || !names.isOf(view)) {
-            makeRoom(snapshot, view);
-            names = new ServiceNames(view, serviceSuffix);
-            byLabel.put(label, names);
+            built(SERVICE_BYTES);
+            names = new ServiceNames(view, serviceSuffix, this::built);
+            byLabel.put(label, new SoftReference<>(names));
         }
         return names;
     }
 
-    private void makeRoom(TableSnapshot snapshot, ServiceView added) {
-        if (byLabel.size() >= MAX_SERVICES) {
+    private void built(long bytes) {
+        if (builtBytes.addAndGet(bytes) > MAX_BYTES) {
+            builtBytes.set(0);
             byLabel.clear();
-        } else if (addedBytes.addAndGet(added.heapBytes()) > SWEEP_BYTES) {
-            addedBytes.set(0);
-            byLabel.values().removeIf(names -> !names.isOf(snapshot.service(names.service())));
         }
     }
 }

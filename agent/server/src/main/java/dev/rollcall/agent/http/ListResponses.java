@@ -6,8 +6,10 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.RoutingContext;
+import java.lang.ref.SoftReference;
 import java.util.Collections;
 import java.util.Iterator;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -15,7 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends lists as JSON, in parts. Each part is encoded after the client has read the previous one, because lists can be
- * long and clients slow. Limits the number of lists that are being sent, because each holds references to its elements.
+ * long and clients slow. Limits the number of lists that are being sent, because each holds references to its elements. The
+ * table may have dropped these, so a list that waits for its client is given up when the heap is full.
  * Thread-safe.
  */
 public final class ListResponses {
@@ -34,10 +37,15 @@ public final class ListResponses {
      * How a list is written as JSON.
      *
      * @param begin text before the first element
-     * @param encoder encodes one element
      * @param end text after the last element
+     * @param pieces encodes one element, in as many pieces as its size requires
      */
-    public record Format<T>(String begin, Function<T, String> encoder, String end) {
+    public record Format<T>(String begin, String end, Function<T, Iterator<String>> pieces) {
+        /** @param encoder encodes one element */
+        public Format(String begin, Function<T, String> encoder, String end) {
+            this(begin, end, element -> List.of(encoder.apply(element)).iterator());
+        }
+
         /** Returns the parts of a list. Each is encoded when it is requested. */
         public Iterator<Buffer> parts(Iterator<T> elements) {
             return new Parts<>(this, elements);
@@ -47,6 +55,7 @@ public final class ListResponses {
     private static final class Parts<T> implements Iterator<Buffer> {
         private final Format<T> format;
         private final Iterator<T> elements;
+        private Iterator<String> element = Collections.emptyIterator();
         private boolean started;
         private boolean complete;
 
@@ -64,10 +73,13 @@ public final class ListResponses {
         public Buffer next() {
             StringBuilder part = new StringBuilder(started ? "" : format.begin());
             started = true;
-            while (elements.hasNext() && part.length() < PART_CHARACTERS) {
-                part.append(format.encoder().apply(elements.next())).append(elements.hasNext() ? "," : "");
+            while ((element.hasNext() || elements.hasNext()) && part.length() < PART_CHARACTERS) {
+                if (!element.hasNext()) {
+                    element = format.pieces().apply(elements.next());
+                }
+                part.append(element.next()).append(!element.hasNext() && elements.hasNext() ? "," : "");
             }
-            if (!elements.hasNext()) {
+            if (!element.hasNext() && !elements.hasNext()) {
                 complete = true;
                 part.append(format.end());
             }
@@ -127,24 +139,27 @@ public final class ListResponses {
         private final HttpServerResponse response;
         private final PacedResponse paced;
         private final long size;
-        private Iterator<Buffer> parts;
+        private final SoftReference<Iterator<Buffer>> unsent;
         private boolean ended;
 
         Transfer(RoutingContext context, Iterator<Buffer> parts, long size) {
             this.context = context;
             this.response = context.response();
             this.paced = new PacedResponse(context.request());
-            this.parts = parts;
+            this.unsent = new SoftReference<>(parts);
             this.size = size;
         }
 
         void next() {
             paced.whenWritable(() -> {
                 try {
+                    Iterator<Buffer> parts = unsent.get();
                     if (ended || response.closed()) {
                         end();
+                    } else if (parts == null) {
+                        abort();
                     } else {
-                        write(parts.next());
+                        write(parts.next(), !parts.hasNext());
                     }
                 } catch (RuntimeException failure) {
                     fail(failure);
@@ -152,8 +167,7 @@ public final class ListResponses {
             });
         }
 
-        private void write(Buffer part) {
-            boolean last = !parts.hasNext();
+        private void write(Buffer part, boolean last) {
             if (!response.headWritten()) {
                 response.setChunked(!last);
                 if (last && part.length() <= SMALL_BYTES) {
@@ -195,7 +209,7 @@ public final class ListResponses {
         private void end() {
             if (!ended) {
                 ended = true;
-                parts = Collections.emptyIterator();
+                unsent.clear();
                 open.addAndGet(-size);
             }
         }

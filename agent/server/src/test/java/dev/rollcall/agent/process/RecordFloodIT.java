@@ -75,6 +75,7 @@ class RecordFloodIT {
             "/v1/health/state/any",
             "/v1/health/state/any?filter=Status%%20%%3D%%3D%%20passing",
             "/resolve?name=%s&type=TXT",
+            "/resolve?name=%s&type=SRV",
             "/resolve?name=tag.%s&type=SRV",
             "/resolve?name=1.0.0.127.in-addr.arpa.&type=PTR");
 
@@ -150,9 +151,45 @@ class RecordFloodIT {
     @Test
     void eachLimitIsReachedAndNamed() throws Exception {
         largeRecordsAreIgnored();
+        checksThatRepeatTheTagsAreSent();
         registrationOfTraefikIsAccepted();
         registrationsAreLimitedInBytes();
         blockingQueriesLeaveRoomForProbes();
+    }
+
+    @Test
+    void smallestAgentHoldsTenThousandOrdinaryInstances() throws Exception {
+        for (int first = 0; first < 10_000; first += 100) {
+            TxnRequest.Builder txn = TxnRequest.newBuilder();
+            for (int i = first; i < first + 100; i++) {
+                JsonObject record = RandomRecords.smallRecord("s" + i % 2, "instance-" + i, 10_000 + i)
+                        .put("zone", "eu-west-1a")
+                        .put("tags", JsonArray.of("production", "http"))
+                        .put("meta", JsonObject.of("version", "1.2." + i % 3, "team", "payments", "runtime", "jvm"))
+                        .put("checks", JsonArray.of(JsonObject.of("id", "http", "type", "http", "status", "passing")));
+                txn.addSuccess(RequestOp.newBuilder()
+                        .setRequestPut(PutRequest.newBuilder()
+                                .setKey(Store.bytes(InstanceRecord.instanceKey("s" + i % 2, "instance-" + i)))
+                                .setValue(Store.bytes(record.encode()))));
+            }
+            Await.value(store.call(EtcdMethod.TXN, txn.build(), TxnResponse.parser()));
+        }
+        for (int start = 0; start < 2; start++) {
+            Await.until(
+                    "all are listed",
+                    () -> new JsonObject(client.monitor.get("/v1/instances").body())
+                                    .getJsonArray("instances")
+                                    .size()
+                            == 10_000);
+            assertEquals(0, client.monitor.metric("rollcall_table_omitted_instances"));
+            System.out.println("table: " + (long) client.monitor.metric("rollcall_table_bytes") + " of "
+                    + (long) client.monitor.metric("rollcall_table_limit_bytes") + " bytes");
+            for (String read : READS) {
+                int status = client.monitor.get(String.format(read, "s1")).statusCode();
+                assertTrue(status < 500, read + ": " + status);
+            }
+            client.restart();
+        }
     }
 
     private void largeRecordsAreIgnored() throws Exception {
@@ -170,6 +207,23 @@ class RecordFloodIT {
     private static void awaitIgnored(LimitedAgent agent) {
         Await.until("the records are counted", () -> agent.monitor.metric("rollcall_table_ignored_records_total") >= 5);
         Await.until("a record is named", () -> agent.log().contains("rollcall/instances/big/i0 is larger than"));
+    }
+
+    private void checksThatRepeatTheTagsAreSent() throws Exception {
+        JsonArray checks = new JsonArray();
+        for (int i = 0; i < 128; i++) {
+            checks.add(JsonObject.of("id", "c" + i, "status", "passing"));
+        }
+        JsonObject record = RandomRecords.smallRecord("wide", "i", 1)
+                .put("tags", JsonArray.of("t".repeat(98_000)))
+                .put("checks", checks);
+        Await.value(store.put(InstanceRecord.instanceKey("wide", "i"), record.encode()));
+        Await.until(
+                "it is listed", () -> client.monitor.get("/v1/services").body().contains("wide"));
+
+        JsonArray health =
+                new JsonArray(client.monitor.get("/v1/health/service/wide").body());
+        assertEquals(128, health.getJsonObject(0).getJsonArray("Checks").size());
     }
 
     private void registrationOfTraefikIsAccepted() throws Exception {
@@ -279,9 +333,7 @@ class RecordFloodIT {
             JsonObject record = RandomRecords.smallRecord(service, "f" + i, metricsPort)
                     .put("tags", JsonArray.of("t".repeat(98_000)));
             filler.write("record", store.put(InstanceRecord.instanceKey(service, "f" + i), record.encode()));
-            if (i % 5 == 0) {
-                filler.write("small records", filler.smallRecords(service));
-            }
+            filler.write("small records", filler.smallRecords(service));
         }
         for (LimitedAgent agent : List.of(voter, client)) {
             Await.until(
@@ -361,7 +413,16 @@ class RecordFloodIT {
                 }
             } else {
                 String path = String.format(READS.get(random.nextInt(READS.size())), service);
+                read(agent, path);
+            }
+        }
+
+        /** An agent with a full heap gives up the lists that it is sending. */
+        private void read(LimitedAgent agent, String path) throws InterruptedException {
+            try {
                 count("read", http.send(to(agent, path).build(), HttpResponse.BodyHandlers.discarding()));
+            } catch (IOException reset) {
+                outcomes.merge("read reset", 1, Integer::sum);
             }
         }
 

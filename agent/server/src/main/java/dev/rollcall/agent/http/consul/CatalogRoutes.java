@@ -23,7 +23,6 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.Spliterators;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -59,31 +58,51 @@ final class CatalogRoutes {
         Predicate<ServiceEntry> nodeMeta = nodeMeta(context);
         if (!TableQueries.hasFilter(context) && !hasNodeMeta(context)) {
             Topic topic = Topic.all(table, snapshot -> serviceTags.of(snapshot).index());
-            queries.await(context, topic, snapshot -> {
-                SortedMap<String, SortedSet<String>> tags =
-                        serviceTags.of(snapshot).tags();
-                queries.sendShared(context, tags, () -> encode(context, tags));
-            });
+            queries.await(
+                    context,
+                    topic,
+                    snapshot -> queries.sendShared(
+                            context,
+                            serviceTags.of(snapshot),
+                            () -> encode(
+                                    context,
+                                    snapshot.services().stream()
+                                            .flatMap(view -> ServiceTags.of(view.instances()).entrySet().stream()))));
             return;
         }
         // A filter can test any field of an instance.
         queries.query(
-                context, everything, CATALOG, snapshot -> entries(snapshot).filter(nodeMeta), entries -> {
-                    SortedMap<String, SortedSet<String>> tags = new TreeMap<>();
-                    entries.forEach(entry -> tags.computeIfAbsent(entry.name(), ignored -> new TreeSet<>())
-                            .addAll(entry.instance().tags()));
-                    queries.send(context, encode(context, tags));
-                });
+                context,
+                everything,
+                CATALOG,
+                snapshot -> entries(snapshot).filter(nodeMeta),
+                entries -> queries.send(
+                        context,
+                        encode(
+                                context,
+                                ServiceTags.of(
+                                        entries.map(ServiceEntry::instance).toList())
+                                        .entrySet()
+                                        .stream())));
     }
 
-    private static Iterator<Buffer> encode(RoutingContext context, SortedMap<String, SortedSet<String>> tags) {
+    private static Iterator<Buffer> encode(RoutingContext context, Stream<Map.Entry<String, SortedSet<String>>> tags) {
         String space = context.request().params().contains("pretty") ? "\n  " : "";
         return new ListResponses.Format<Map.Entry<String, SortedSet<String>>>(
-                        "{",
-                        service -> space + Json.encode(service.getKey()) + ":"
-                                + new JsonArray(List.copyOf(service.getValue())).encode(),
-                        "}")
-                .parts(tags.entrySet().iterator());
+                        "{", "}", service -> encode(space + Json.encode(service.getKey()), service.getValue()))
+                .parts(tags.iterator());
+    }
+
+    /** The tags of one service can be most of the table, so each is a piece of its own. */
+    private static Iterator<String> encode(String name, SortedSet<String> tags) {
+        if (tags.isEmpty()) {
+            return List.of(name + ":[]").iterator();
+        }
+        return tags.stream()
+                .map(tag -> (tag.equals(tags.first()) ? name + ":[" : ",")
+                        + Json.encode(tag)
+                        + (tag.equals(tags.last()) ? "]" : ""))
+                .iterator();
     }
 
     /** Instances of one service in any status. */

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.consul;
 
+import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.consul.TableQueries.Elements;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.registry.dns.DerivedLabel;
@@ -7,13 +8,18 @@ import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.local.LocalServices;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** Routes below {@code /v1/agent} that read the services of this agent and their health. */
 final class ServiceRoutes {
@@ -61,22 +67,36 @@ final class ServiceRoutes {
     void services(RoutingContext context) {
         local(
                 context,
-                all -> queries.select(context, SERVICES, all::stream, found -> {
-                    JsonObject byId = new JsonObject();
-                    found.forEach(service -> byId.put(service.entry().id(), agentService(service)));
-                    ConsulResponse.json(context, byId);
-                }));
+                all -> queries.select(
+                        context,
+                        SERVICES,
+                        all::stream,
+                        found -> sendById(
+                                context, found, service -> service.entry().id(), this::agentService)));
     }
 
     void checks(RoutingContext context) {
         local(
                 context,
                 all -> queries.select(
-                        context, CHECKS, () -> all.stream().flatMap(service -> service.checks().stream()), found -> {
-                            JsonObject byId = new JsonObject();
-                            found.forEach(check -> byId.put(check.id(), check.json()));
-                            ConsulResponse.json(context, byId);
-                        }));
+                        context,
+                        CHECKS,
+                        () -> all.stream().flatMap(service -> service.checks().stream()),
+                        found -> sendById(context, found, Check::id, Check::json)));
+    }
+
+    private <T> void sendById(
+            RoutingContext context, Stream<T> found, Function<T, String> id, Function<T, JsonObject> json) {
+        Set<String> ids = new HashSet<>();
+        queries.send(
+                context,
+                new ListResponses.Format<T>(
+                                "{",
+                                "}",
+                                element -> ConsulResponse.pieces(
+                                        context, Json.encode(id.apply(element)) + ":", json.apply(element)))
+                        .parts(found.filter(element -> ids.add(id.apply(element)))
+                                .iterator()));
     }
 
     void service(RoutingContext context) {
@@ -99,7 +119,7 @@ final class ServiceRoutes {
                         .filter(service -> service.entry().id().equals(id))
                         .findFirst()
                         .ifPresentOrElse(
-                                service -> sendHealth(context, service.status(), health(service)),
+                                service -> sendHealth(context, service.status(), "", List.of(service), ""),
                                 () -> notFound(
                                         context,
                                         "ServiceId " + id + " not found",
@@ -113,18 +133,18 @@ final class ServiceRoutes {
     void healthByName(RoutingContext context) {
         String name = DerivedLabel.of(context.pathParam("name"));
         local(context, all -> {
-            JsonArray found = new JsonArray();
+            List<Local> found = new ArrayList<>();
             String worst = Check.PASSING;
             for (Local service : all) {
                 if (service.entry().instance().service().equals(name)) {
-                    found.add(health(service));
+                    found.add(service);
                     worst = rank(service.status()) > rank(worst) ? service.status() : worst;
                 }
             }
             if (found.isEmpty()) {
-                notFound(context, "ServiceName " + context.pathParam("name") + " Not Found", found);
+                notFound(context, "ServiceName " + context.pathParam("name") + " Not Found", new JsonArray());
             } else {
-                sendHealth(context, worst, found);
+                sendHealth(context, worst, "[", found, "]");
             }
         });
     }
@@ -143,7 +163,7 @@ final class ServiceRoutes {
                 .put("Checks", checks);
     }
 
-    private static void sendHealth(RoutingContext context, String status, Object body) {
+    private void sendHealth(RoutingContext context, String status, String begin, List<Local> found, String end) {
         int code = HEALTH_STATUS.getOrDefault(status, 503);
         if (wantsText(context)) {
             context.response()
@@ -152,7 +172,11 @@ final class ServiceRoutes {
                     .end(status);
         } else {
             context.response().setStatusCode(code);
-            ConsulResponse.json(context, body);
+            queries.send(
+                    context,
+                    new ListResponses.Format<Local>(
+                                    begin, end, service -> ConsulResponse.pieces(context, "", health(service)))
+                            .parts(found.iterator()));
         }
     }
 

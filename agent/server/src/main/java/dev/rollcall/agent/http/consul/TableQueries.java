@@ -65,14 +65,10 @@ final class TableQueries {
     /** Responds with a JSON array. */
     <T> void list(
             RoutingContext context, Topic topic, Elements<T> elements, Function<TableSnapshot, Stream<T>> content) {
-        boolean pretty = context.request().params().contains("pretty");
         ListResponses.Format<T> format = new ListResponses.Format<>(
                 "[",
-                element -> {
-                    JsonObject json = elements.json().apply(element);
-                    return pretty ? "\n" + json.encodePrettily() : json.encode();
-                },
-                "]");
+                "]",
+                element -> ConsulResponse.pieces(context, "", elements.json().apply(element)));
         if (hasFilter(context)) {
             query(context, topic, elements, content, found -> send(context, format.parts(found.iterator())));
         } else {

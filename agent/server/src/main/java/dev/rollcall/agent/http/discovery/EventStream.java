@@ -9,6 +9,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.RoutingContext;
+import java.lang.ref.SoftReference;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.function.BiConsumer;
@@ -23,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>At most one list is in flight per client. While the client does not read, the latest list replaces all unsent
  * ones, and after a minute without progress the stream is closed. The end of each write is awaited, because the
- * response queue is limited to 16 messages, not by size, which could be many megabytes per stalled client.
+ * response queue is limited to 16 messages, not by size, which could be many megabytes per stalled client. The table may have
+ * dropped the instances of a list that is in flight, so the stream is also closed when the heap is full.
  */
 final class EventStream<T> {
     private static final int MAX_STALLED_HEARTBEATS = 4;
@@ -37,12 +39,13 @@ final class EventStream<T> {
     private final EventEncoder<T> encoder;
     private final long heartbeatMs;
     private final Runnable onEnd;
-    private @Nullable T unsent;
+    private @Nullable T latest;
+    private boolean unsent;
     private boolean unsentReset;
-    private @Nullable T lastSent;
+    private SoftReference<T> lastSent = new SoftReference<>(null);
     private Quality lastQuality = new Quality(EventEncoder.CURRENT, false);
-    /** The rest of the event that is being sent. */
-    private Iterator<Buffer> parts = Collections.emptyIterator();
+    /** The rest of the event that is being sent; null between events. */
+    private @Nullable SoftReference<Iterator<Buffer>> rest;
 
     private @Nullable Subscription subscription;
     private long heartbeat = -1;
@@ -89,34 +92,47 @@ final class EventStream<T> {
     }
 
     private void offer(T state, boolean reset) {
-        unsent = state;
+        latest = state;
+        unsent = true;
         unsentReset |= reset;
         send();
     }
 
     private void send() {
-        if (!ended && !writing && (unsent != null || parts.hasNext())) {
+        if (!ended && !writing && (unsent || rest != null)) {
             writing = true;
             paced.whenWritable(this::writeNextPart);
         }
     }
 
     private void writeNextPart() {
-        T state = unsent;
-        if (state != null && !ended && !parts.hasNext()) {
-            Quality quality = quality();
-            parts = encoder.event(quality.isLike(lastQuality) ? lastSent : null, state, unsentReset, quality);
-            unsent = null;
-            unsentReset = false;
-            if (parts.hasNext()) {
-                lastSent = state;
-                lastQuality = quality;
-            }
-        }
+        Iterator<Buffer> parts = rest == null ? nextEvent() : rest.get();
         writing = false;
-        if (parts.hasNext()) {
-            write(parts.next());
+        if (parts == null) {
+            response.reset();
+            end();
+        } else if (parts.hasNext()) {
+            Buffer part = parts.next();
+            rest = parts.hasNext() ? new SoftReference<>(parts) : null;
+            write(part);
         }
+    }
+
+    private Iterator<Buffer> nextEvent() {
+        T state = latest;
+        if (state == null || !unsent || ended) {
+            return Collections.emptyIterator();
+        }
+        Quality quality = quality();
+        Iterator<Buffer> parts =
+                encoder.event(quality.isLike(lastQuality) ? lastSent.get() : null, state, unsentReset, quality);
+        unsent = false;
+        unsentReset = false;
+        if (parts.hasNext()) {
+            lastSent = new SoftReference<>(state);
+            lastQuality = quality;
+        }
+        return parts;
     }
 
     private Quality quality() {
@@ -128,11 +144,10 @@ final class EventStream<T> {
         writing = true;
         paced.write(text).onSuccess(ignored -> {
             stalledHeartbeats = 0;
-            if (parts.hasNext()) {
+            if (rest != null) {
                 // A task of its own, so that other requests are served in between.
                 context.vertx().runOnContext(task -> paced.whenWritable(this::writeNextPart));
             } else {
-                parts = Collections.emptyIterator();
                 writing = false;
                 send();
             }
@@ -143,8 +158,8 @@ final class EventStream<T> {
         if (ended) {
             return;
         }
-        if (!writing && lastSent != null && !quality().isLike(lastQuality)) {
-            unsent = lastSent;
+        if (!writing && latest != null && !quality().isLike(lastQuality)) {
+            unsent = true;
             send();
         } else if (!writing) {
             write(HEARTBEAT);
@@ -159,7 +174,7 @@ final class EventStream<T> {
             return;
         }
         ended = true;
-        parts = Collections.emptyIterator();
+        rest = null;
         context.vertx().cancelTimer(heartbeat);
         if (subscription != null) {
             subscription.close();

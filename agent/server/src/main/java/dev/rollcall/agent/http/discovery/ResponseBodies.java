@@ -18,6 +18,8 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** JSON bodies of the discovery responses. */
@@ -91,7 +93,7 @@ final class ResponseBodies {
     static @Nullable ListBody<?> update(@Nullable ServiceView lastSent, ServiceView view, boolean reset, boolean all) {
         boolean same = lastSent != null
                 && !(reset && lastSent.index() != view.index())
-                && published(lastSent, all).equals(published(view, all));
+                && (all ? lastSent.instances().equals(view.instances()) : hasSameEndpoints(lastSent, view));
         return same ? null : service(view, all).put("reset", reset);
     }
 
@@ -106,18 +108,14 @@ final class ResponseBodies {
                 : new ListBody<>(response, "endpoints", view.endpoints(), InstanceRecord::publicView);
     }
 
-    private static List<Instance> published(ServiceView view, boolean all) {
-        List<Instance> visible = visibleInstances(view, all);
-        // Public records have no details.
-        return all
-                ? visible
-                : visible.stream()
-                        .map(instance -> instance.withDetails(InstanceDetails.NONE))
-                        .toList();
-    }
-
-    private static List<Instance> visibleInstances(ServiceView view, boolean all) {
-        return all ? view.instances() : view.endpoints();
+    /** Public records have no details. */
+    private static boolean hasSameEndpoints(ServiceView first, ServiceView second) {
+        IntPredicate same = at -> first.endpoints()
+                .get(at)
+                .withDetails(InstanceDetails.NONE)
+                .equals(second.endpoints().get(at).withDetails(InstanceDetails.NONE));
+        return first.endpoints().size() == second.endpoints().size()
+                && IntStream.range(0, first.endpoints().size()).allMatch(same);
     }
 
     /** @param checkProblem why the agent cannot run health checks; null if it can */

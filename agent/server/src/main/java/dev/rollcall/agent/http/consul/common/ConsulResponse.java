@@ -3,7 +3,13 @@ package dev.rollcall.agent.http.consul.common;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.Json;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Sends responses with the headers and the plain-text errors of Consul's HTTP API. */
@@ -69,5 +75,21 @@ public final class ConsulResponse {
             response.putHeader(HttpHeaders.RETRY_AFTER, "1");
         }
         response.end(text);
+    }
+
+    /** Encodes an element of a list, with each of its {@code Checks} apart, because each repeats all tags. */
+    public static Iterator<String> pieces(RoutingContext context, String prefix, JsonObject element) {
+        Function<Object, String> encode =
+                context.request().params().contains("pretty") ? json -> "\n" + Json.encodePrettily(json) : Json::encode;
+        if (!(element.getValue("Checks") instanceof JsonArray checks) || checks.size() < 2) {
+            return List.of(prefix + encode.apply(element)).iterator();
+        }
+        element.remove("Checks");
+        String rest = encode.apply(element);
+        String head = prefix + rest.substring(0, rest.length() - 1) + ",\"Checks\":[";
+        int last = checks.size() - 1;
+        return IntStream.rangeClosed(0, last)
+                .mapToObj(at -> (at == 0 ? head : ",") + encode.apply(checks.getValue(at)) + (at == last ? "]}" : ""))
+                .iterator();
     }
 }
