@@ -4,6 +4,7 @@ import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.HostLookup;
 import dev.rollcall.registry.port.KeyValue;
@@ -238,6 +239,15 @@ public final class EndpointTable {
             waiters.add(waiter);
             return loop.withTimeout(timeoutMs, waiter.reached().future()).onFailure(timeout -> waiters.remove(waiter));
         });
+    }
+
+    /** Completes when a quorum of the store has responded. {@link #isOutdated} notices its loss only after seconds. */
+    public Future<Void> confirm() {
+        return loop.call(() -> loop.withTimeout(
+                        CONFIRM_TIMEOUT_MS,
+                        store.range(new KeyValue.Range(
+                                InstanceRecord.INSTANCES, InstanceRecord.INSTANCES + "\0", 1, true, 0, false)))
+                .mapEmpty());
     }
 
     /** @deprecated use {@link #awaitRevision} */

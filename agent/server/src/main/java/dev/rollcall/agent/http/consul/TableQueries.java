@@ -185,7 +185,7 @@ final class TableQueries {
         }
         TableSnapshot first = table.snapshot();
         long known = parameters.index();
-        Runnable send = () -> {
+        Runnable sendCurrent = () -> {
             TableSnapshot snapshot = table.snapshot();
             if (!CommonParameters.accepts(context, table.isOutdated() ? Math.max(1, table.ageMs()) : 0)) {
                 ConsulResponse.error(context, 500, "No cluster leader");
@@ -200,6 +200,11 @@ final class TableQueries {
             setHeaders(context, indexes.after(known, topic, snapshot));
             respond.accept(snapshot);
         };
+        Runnable send = !context.request().params().contains("consistent") || table.isOutdated()
+                ? sendCurrent
+                : () -> table.confirm()
+                        .onFailure(cause -> ConsulResponse.error(context, 500, "No cluster leader"))
+                        .onSuccess(confirmed -> sendCurrent.run());
         if (!parameters.isBlocking() || indexes.of(topic, first) > known) {
             send.run();
             return;

@@ -197,6 +197,14 @@ class BlockingQueryTest {
     }
 
     @Test
+    void refusesConsistentQueriesAsSoonAsTheQuorumIsLost() {
+        assertEquals(200, agent.get(ORDERS + "?consistent").status());
+        agent.faulty.withoutQuorum(0);
+
+        assertEquals(500, agent.get(ORDERS + "?consistent").status());
+    }
+
+    @Test
     void refusesConsistentQueriesWhileTheTableIsOutdated() {
         agent.faulty.down(true);
         Await.until("the table is outdated", agent.registry.table()::isOutdated);
