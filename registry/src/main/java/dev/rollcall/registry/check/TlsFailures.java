@@ -34,7 +34,7 @@ final class TlsFailures {
             return "the service's certificate is not trusted: set --check-ca-file (ca-file in a services file) to a file with its CA";
         }
         if (cause instanceof NotSslRecordException) {
-            return "the service does not use TLS on this port: use http://";
+            return "the service does not use TLS on this port: use http://, tcp:// or grpc://, without tls";
         }
         if (cause instanceof CertificateException
                 && (text.startsWith("No subject alternative") || text.startsWith("No name"))) {

@@ -107,6 +107,9 @@ final class AgentHttp {
                 // A proxy in front of an agent responds with 502 to 504.
                 String problem =
                         status >= 502 && status <= 504 ? null : Diagnosis.whyNoAgent(api(null), endpoint, false);
+                if (problem == null && status == 404 && body.startsWith("<html>")) {
+                    problem = endpoint + " serves only metrics and probes: name the client port with --endpoints";
+                }
                 if (problem == null) {
                     throw new CommandException(endpoint + " returned " + status + ": " + detail(body));
                 }

@@ -3,6 +3,7 @@ package dev.rollcall.agent.config.flags;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfigException;
@@ -162,5 +163,14 @@ class ConfigFileTest {
         boolean named = !flags.isEmpty() || !environment.isEmpty();
         return ConfigLoader.load(
                 named ? flags.toArray(String[]::new) : new String[] {"--config-file", file.toString()}, environment);
+    }
+
+    @Test
+    void warnsOfAFileWithoutSettings() throws Exception {
+        assertTrue(load("# nothing\n", List.of(), Map.of())
+                .log()
+                .warnings()
+                .toString()
+                .contains("has no settings"));
     }
 }
