@@ -48,7 +48,8 @@ public final class HandshakeVerifier {
         }
         if (identity.to() != self.member()) {
             return refused(peer + " expects member " + hex(identity.to()) + " at this address, but this is member "
-                    + hex(self.member()) + ": check the peer URLs, and that each member has its own name");
+                    + hex(self.member())
+                    + ": unless that member is being replaced, check the peer URLs and member names");
         }
         if (identity.member() == self.member() || identity.member() == 0) {
             return refused(peer + " is connected to itself: check the peer URLs");
