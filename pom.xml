@@ -14,6 +14,7 @@
     <module>storage/api</module>
     <module>storage</module>
     <module>registry/net</module>
+    <module>registry/resolver</module>
     <module>registry</module>
     <module>agent</module>
     <module>sidecar-examples</module>
@@ -140,6 +141,17 @@
         <groupId>dev.rollcall</groupId>
         <artifactId>rollcall-agent-client</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rollcall</groupId>
+        <artifactId>rollcall-resolver</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rollcall</groupId>
+        <artifactId>rollcall-net</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
       </dependency>
       <dependency>
         <groupId>dev.rollcall</groupId>

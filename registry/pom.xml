@@ -8,9 +8,14 @@
   </parent>
   <artifactId>rollcall-registry</artifactId>
   <name>Rollcall :: registry</name>
-  <description>Service discovery: registration, health checks, endpoint table, DNS, and a resolver for gateways.</description>
+  <description>Service discovery: registration, health checks, endpoint table and DNS.</description>
 
   <dependencies>
+    <dependency>
+      <!-- No class uses it. Programs that were written against a release get the resolver from this artifact. -->
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-resolver</artifactId>
+    </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-net</artifactId>
@@ -36,12 +41,6 @@
     <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
-    </dependency>
-    <dependency>
-      <!-- For RollcallMetrics; supplied by applications that use it. -->
-      <groupId>io.micrometer</groupId>
-      <artifactId>micrometer-core</artifactId>
-      <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>
@@ -79,7 +78,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>registry may only depend on registry/net, vertx-core, its dependencies, slf4j-api and pcollections, because gateways embed this jar</message>
+                  <message>registry may only depend on registry/net, registry/resolver, vertx-core, its dependencies, slf4j-api and pcollections, because applications embed this jar</message>
                   <excludes>
                     <exclude>*:*:*:jar:compile</exclude>
                     <exclude>*:*:*:jar:runtime</exclude>
@@ -93,6 +92,7 @@
                     <include>org.slf4j:slf4j-api</include>
                     <include>org.jspecify:jspecify</include>
                     <include>org.pcollections:pcollections</include>
+                    <include>dev.rollcall:rollcall-resolver</include>
                   </includes>
                 </bannedDependencies>
               </rules>
@@ -136,6 +136,12 @@
               <artifactId>*</artifactId>
             </exclusion>
           </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-net</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
         </dependency>
       </dependencies>
     </profile>

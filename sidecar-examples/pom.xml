@@ -13,7 +13,7 @@
   <dependencies>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-registry</artifactId>
+      <artifactId>rollcall-resolver</artifactId>
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>
@@ -62,14 +62,14 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>sidecar-examples may use registry and registry/net only</message>
+                  <message>sidecar-examples may use registry/resolver and registry/net only</message>
                   <excludes>
                     <exclude>dev.rollcall:*:*:jar:compile</exclude>
                     <exclude>dev.rollcall:*:*:jar:runtime</exclude>
                   </excludes>
                   <includes>
                     <include>dev.rollcall:rollcall-net</include>
-                    <include>dev.rollcall:rollcall-registry</include>
+                    <include>dev.rollcall:rollcall-resolver</include>
                   </includes>
                 </bannedDependencies>
               </rules>

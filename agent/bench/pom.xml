@@ -150,7 +150,7 @@
         </dependency>
         <dependency>
           <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-registry</artifactId>
+          <artifactId>rollcall-net</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>

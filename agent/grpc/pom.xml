@@ -115,7 +115,7 @@
       <dependencies>
         <dependency>
           <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-registry</artifactId>
+          <artifactId>rollcall-net</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>

@@ -3,12 +3,15 @@ package dev.rollcall.registry;
 import static dev.rollcall.registry.fixture.Await.until;
 import static dev.rollcall.registry.fixture.Await.value;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.resolver.ServiceAddress;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Duration;
@@ -77,5 +80,10 @@ class DeprecatedRegistryTest {
         assertEquals(1, store.leases().size());
         value(registry.stop());
         assertEquals(List.of(), value(store.list("rollcall/endpoints/")).pairs());
+    }
+
+    @Test
+    void resolverThrowsTheExceptionOfTheRegistry() {
+        assertThrows(InvalidServiceException.class, () -> ServiceAddress.of("No label"));
     }
 }

@@ -71,4 +71,13 @@ class RegistryRulesTest {
                     "..registry.dns..",
                     "..registry.resolver..",
                     "..registry.port..");
+
+    /** The pom has the resolver only for programs that were written against a release. */
+    @ArchTest
+    static final ArchRule DOES_NOT_USE_THE_RESOLVER = noClasses()
+            .that()
+            .resideOutsideOfPackages("..registry.resolver..", "..registry.balance..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage("..registry.resolver..", "..registry.balance..");
 }

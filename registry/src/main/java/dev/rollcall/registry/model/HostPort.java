@@ -1,7 +1,7 @@
 package dev.rollcall.registry.model;
 
 import dev.rollcall.net.Authority;
-import java.net.IDN;
+import dev.rollcall.net.text.HostNames;
 
 /**
  * A validated host name or IP address and a port.
@@ -13,8 +13,6 @@ import java.net.IDN;
  * @param port 1 to 65535
  */
 public record HostPort(String host, int port) {
-    private static final int MAX_HOST_LENGTH = 253;
-
     public HostPort {
         host = requireHost("host", host);
         requirePort("port", port);
@@ -37,28 +35,10 @@ public record HostPort(String host, int port) {
      * @throws InvalidServiceException if it is neither a host name nor an IP address
      */
     public static String requireHost(String what, String host) {
-        String ascii = toAscii(host);
-        if (ascii.isEmpty()
-                || ascii.length() > MAX_HOST_LENGTH + (ascii.endsWith(".") ? 1 : 0)
-                || !ascii.chars().allMatch(HostPort::isHostCharacter)) {
-            throw new InvalidServiceException(what + " '" + host
-                    + "' is neither a host name nor an IP address (no scheme, no port, no brackets)");
-        }
-        boolean ipv6 = ascii.indexOf(':') >= 0;
-        if (ipv6 && ascii.indexOf(':') == ascii.lastIndexOf(':')) {
-            throw new InvalidServiceException(what + " '" + host + "' must be given without a port");
-        }
-        return ascii;
-    }
-
-    private static String toAscii(String host) {
-        if (host.chars().allMatch(c -> c < 128)) {
-            return host;
-        }
         try {
-            return IDN.toASCII(host, IDN.ALLOW_UNASSIGNED);
-        } catch (IllegalArgumentException notAName) {
-            return "";
+            return HostNames.require(what, host);
+        } catch (IllegalArgumentException invalid) {
+            throw new InvalidServiceException(String.valueOf(invalid.getMessage()));
         }
     }
 
@@ -67,17 +47,6 @@ public record HostPort(String host, int port) {
             throw new InvalidServiceException(what + " " + port + " is out of range: use 1 to 65535");
         }
         return port;
-    }
-
-    private static boolean isHostCharacter(int c) {
-        return (c >= 'a' && c <= 'z')
-                || (c >= 'A' && c <= 'Z')
-                || (c >= '0' && c <= '9')
-                || c == '.'
-                || c == '-'
-                || c == '_'
-                || c == ':'
-                || c == '%';
     }
 
     /** Returns {@code host:port}, with brackets around an IPv6 address. */

@@ -1,8 +1,7 @@
 package dev.rollcall.agent.config;
 
 import dev.rollcall.net.Authority;
-import dev.rollcall.registry.model.HostPort;
-import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.net.text.HostNames;
 import java.util.Collection;
 import java.util.Locale;
 import java.util.Set;
@@ -52,8 +51,8 @@ public record HttpUrl(String host, int port, boolean tls) {
             if (address.port() == Authority.NO_PORT || bracketedName) {
                 throw malformed(text);
             }
-            return new HttpUrl(HostPort.requireHost("host", address.host()), address.port(), scheme.equals("https"));
-        } catch (IllegalArgumentException | InvalidServiceException notAnAddress) {
+            return new HttpUrl(HostNames.require("host", address.host()), address.port(), scheme.equals("https"));
+        } catch (IllegalArgumentException notAnAddress) {
             throw malformed(text);
         }
     }

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.resolver;
 
+import dev.rollcall.net.Authority;
 import dev.rollcall.net.Backoff;
-import dev.rollcall.registry.model.HostPort;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClientAgent;
@@ -66,7 +66,7 @@ final class AgentConnection {
             return;
         }
         int attemptedIndex = agentIndex;
-        HostPort agent = agent();
+        Authority agent = agent();
         // A suspended process still accepts connections but never responds.
         long deadline = vertx.setTimer(CONNECT_TIMEOUT_MS, timer -> tryNext(attemptedIndex, "does not respond"));
         open(agent)
@@ -76,7 +76,7 @@ final class AgentConnection {
                         failure -> tryNext(attemptedIndex, "cannot connect: " + AgentTls.reason(failure)));
     }
 
-    private Future<HttpClientConnection> open(HostPort agent) {
+    private Future<HttpClientConnection> open(Authority agent) {
         HttpConnectOptions to = new HttpConnectOptions().setHost(agent.host()).setPort(agent.port());
         return options.tls()
                 ? AgentTls.read(vertx, options)
@@ -154,7 +154,7 @@ final class AgentConnection {
         vertx.setTimer(backoff.nextDelayMs(), timer -> connect());
     }
 
-    private HostPort agent() {
+    private Authority agent() {
         return options.agentAddresses()
                 .get(Math.floorMod(agentIndex, options.agentAddresses().size()));
     }

@@ -1,9 +1,8 @@
 package dev.rollcall.registry.resolver;
 
 import dev.rollcall.net.Authority;
+import dev.rollcall.net.text.HostNames;
 import dev.rollcall.registry.balance.EjectionPolicy;
-import dev.rollcall.registry.model.HostPort;
-import dev.rollcall.registry.model.InvalidServiceException;
 import io.vertx.core.net.HostAndPort;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,7 +17,7 @@ public final class RollcallOptions {
     private static final String HTTPS = "https://";
 
     // Modified only while a copy is created.
-    private List<HostPort> agents = List.of();
+    private List<Authority> agents = List.of();
     private boolean tls;
     private @Nullable Path caFile;
     private @Nullable Path certificateFile;
@@ -171,7 +170,7 @@ public final class RollcallOptions {
                 .toList();
     }
 
-    List<HostPort> agentAddresses() {
+    List<Authority> agentAddresses() {
         return agents;
     }
 
@@ -285,7 +284,7 @@ public final class RollcallOptions {
         return services;
     }
 
-    private static HostPort parseAgent(String text, boolean tls) {
+    private static Authority parseAgent(String text, boolean tls) {
         if (text.startsWith(HTTPS) != tls) {
             throw new IllegalArgumentException("either all agents or none must begin with https://: " + text);
         }
@@ -295,8 +294,11 @@ public final class RollcallOptions {
             int port = agent.port() == Authority.NO_PORT
                     ? DEFAULT_AGENT_PORT
                     : agent.requirePort().port();
-            return new HostPort(agent.host(), port);
-        } catch (IllegalArgumentException | InvalidServiceException e) {
+            if (port == 0) {
+                throw new IllegalArgumentException("port 0");
+            }
+            return new Authority(HostNames.require("host", agent.host()), port);
+        } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException("invalid agent address, expected host:port: " + text, e);
         }
     }
