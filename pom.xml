@@ -155,6 +155,17 @@
       </dependency>
       <dependency>
         <groupId>dev.rollcall</groupId>
+        <artifactId>rollcall-agent-base</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rollcall</groupId>
+        <artifactId>rollcall-agent-base</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>dev.rollcall</groupId>
         <artifactId>rollcall-agent-cli</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -12,6 +12,7 @@
   <description>The agent process, its gRPC server, etcd client, commands and benchmarks.</description>
 
   <modules>
+    <module>base</module>
     <module>client</module>
     <module>grpc</module>
     <module>cli</module>

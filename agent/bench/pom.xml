@@ -13,6 +13,10 @@
   <dependencies>
     <dependency>
       <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-base</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-agent-client</artifactId>
     </dependency>
     <dependency>
@@ -105,6 +109,7 @@
                     <include>dev.rollcall:rollcall-agent-client</include>
                     <include>dev.rollcall:rollcall-agent-cli</include>
                     <include>dev.rollcall:rollcall-storage-api</include>
+                    <include>dev.rollcall:rollcall-agent-base</include>
                   </includes>
                 </bannedDependencies>
               </rules>

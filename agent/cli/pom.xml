@@ -13,6 +13,10 @@
   <dependencies>
     <dependency>
       <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-base</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-net</artifactId>
     </dependency>
     <dependency>
@@ -74,6 +78,7 @@
                     <include>dev.rollcall:rollcall-net</include>
                     <include>dev.rollcall:rollcall-agent-client</include>
                     <include>dev.rollcall:rollcall-storage-api</include>
+                    <include>dev.rollcall:rollcall-agent-base</include>
                   </includes>
                 </bannedDependencies>
               </rules>

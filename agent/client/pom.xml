@@ -13,6 +13,10 @@
   <dependencies>
     <dependency>
       <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-base</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-net</artifactId>
     </dependency>
     <dependency>
@@ -41,10 +45,6 @@
           <artifactId>guava</artifactId>
         </exclusion>
       </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>org.bouncycastle</groupId>
-      <artifactId>bcpkix-jdk18on</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -85,7 +85,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/client may use storage/api and registry/net only</message>
+                  <message>agent/client may use agent/base, storage/api and registry/net only</message>
                   <excludes>
                     <exclude>dev.rollcall:*:*:jar:compile</exclude>
                     <exclude>dev.rollcall:*:*:jar:runtime</exclude>
@@ -93,6 +93,7 @@
                   <includes>
                     <include>dev.rollcall:rollcall-net</include>
                     <include>dev.rollcall:rollcall-storage-api</include>
+                    <include>dev.rollcall:rollcall-agent-base</include>
                   </includes>
                 </bannedDependencies>
               </rules>

@@ -12,6 +12,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-base</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-core</artifactId>
     </dependency>
@@ -29,11 +33,6 @@
     <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-client</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>
@@ -81,18 +80,15 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/grpc may use Vert.x core, Netty and slf4j-api</message>
+                  <message>agent/grpc may use agent/base only</message>
                   <excludes>
-                    <exclude>*:*:*:jar:compile</exclude>
-                    <exclude>*:*:*:jar:runtime</exclude>
+                    <exclude>dev.rollcall:*:*:jar:compile</exclude>
+                    <exclude>dev.rollcall:*:*:jar:runtime</exclude>
                   </excludes>
                   <includes>
-                    <include>io.vertx:vertx-core</include>
-                    <include>io.vertx:vertx-core-logging</include>
-                    <include>io.netty:*</include>
-                    <include>com.fasterxml.jackson.core:jackson-core</include>
-                    <include>org.slf4j:slf4j-api</include>
-                    <include>org.jspecify:jspecify</include>
+                    <include>dev.rollcall:rollcall-agent-base</include>
+                    <include>dev.rollcall:rollcall-net</include>
+                    <include>dev.rollcall:rollcall-storage-api</include>
                   </includes>
                 </bannedDependencies>
               </rules>

@@ -18,6 +18,10 @@
   <dependencies>
     <dependency>
       <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-base</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-net</artifactId>
     </dependency>
     <dependency>
@@ -194,54 +198,7 @@
 
   <build>
     <finalName>rollcall</finalName>
-    <resources>
-      <resource>
-        <directory>src/main/resources</directory>
-        <excludes>
-          <exclude>**/version.properties</exclude>
-        </excludes>
-      </resource>
-      <resource>
-        <directory>src/main/resources</directory>
-        <includes>
-          <include>**/version.properties</include>
-        </includes>
-        <filtering>true</filtering>
-      </resource>
-    </resources>
     <plugins>
-      <plugin>
-        <!-- Sets build.commit: 12 hex digits, with "-dirty" if tracked files are changed, or "unknown". -->
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>build-helper-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>build-commit</id>
-            <goals>
-              <goal>bsh-property</goal>
-            </goals>
-            <phase>generate-resources</phase>
-            <configuration>
-              <source><![CDATA[
-                commit = "unknown";
-                try {
-                    // With an explicit directory, Git does not describe a repository around an unpacked source archive.
-                    String[] command = {"git", "--git-dir=.git", "--work-tree=.", "describe", "--always", "--dirty", "--abbrev=12", "--exclude=*"};
-                    Process git = new ProcessBuilder(command)
-                            .directory(new File(project.getBasedir(), "../.."))
-                            .redirectError(ProcessBuilder.Redirect.DISCARD)
-                            .start();
-                    String line = new BufferedReader(new InputStreamReader(git.getInputStream())).readLine();
-                    if (line != null) commit = line.substring(0, 12) + (line.endsWith("-dirty") ? "-dirty" : "");
-                } catch (IOException e) {
-                    log.info("The commit of this build is unknown: " + e.getMessage());
-                }
-                project.getProperties().setProperty("build.commit", commit);
-              ]]></source>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
@@ -268,6 +225,7 @@
                     <include>dev.rollcall:rollcall-agent-grpc</include>
                     <include>dev.rollcall:rollcall-agent-client</include>
                     <include>dev.rollcall:rollcall-agent-cli:*:jar:runtime</include>
+                    <include>dev.rollcall:rollcall-agent-base</include>
                   </includes>
                 </bannedDependencies>
               </rules>

@@ -1,7 +1,7 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.member.Member;
 import dev.rollcall.agent.net.HostAddress;
 import io.vertx.core.Vertx;

@@ -1,12 +1,12 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.ConfigException;
 import dev.rollcall.agent.config.flags.ConfigLoader;
 import dev.rollcall.agent.dns.DnsServer;
-import dev.rollcall.agent.http.metrics.Metrics;
 import dev.rollcall.agent.log.Logging;
+import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.ServiceView;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.base.WatchedFile;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.WatchedFile;
-import dev.rollcall.agent.http.metrics.Metrics;
+import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.tls.TlsCredentials;
 import io.vertx.core.Vertx;
 import java.util.List;

@@ -1,11 +1,11 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfiguredRole;
-import dev.rollcall.agent.config.HeapShares;
 import dev.rollcall.agent.dns.DnsServer;
 import dev.rollcall.agent.http.MemberList;
 import dev.rollcall.agent.http.consul.AgentInfo;
@@ -15,8 +15,8 @@ import dev.rollcall.agent.http.consul.kv.KvRoutes;
 import dev.rollcall.agent.http.discovery.AgentView;
 import dev.rollcall.agent.http.discovery.DiscoveryRoutes;
 import dev.rollcall.agent.http.discovery.HistoryRoutes;
-import dev.rollcall.agent.http.metrics.Metrics;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
+import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.registry.Registry;

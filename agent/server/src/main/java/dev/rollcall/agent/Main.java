@@ -1,10 +1,10 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.ConfigException;
 import dev.rollcall.agent.config.LogFormat;
 import dev.rollcall.agent.config.LogLevel;
-import dev.rollcall.agent.config.Version;
 import dev.rollcall.agent.config.flags.ConfigLoader;
 import dev.rollcall.agent.config.flags.FlagHelp;
 import dev.rollcall.agent.log.Logging;

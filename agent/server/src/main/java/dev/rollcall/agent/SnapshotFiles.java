@@ -1,6 +1,6 @@
 package dev.rollcall.agent;
 
-import dev.rollcall.agent.config.ConfigException;
+import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.config.flags.RestoreFlags;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.member.membership.RestoredCluster;

@@ -2,8 +2,8 @@ package dev.rollcall.agent;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.config.ConfigException;
 import dev.rollcall.agent.config.flags.ConfigLoader;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.ConfigException;
 import dev.rollcall.agent.config.flags.ConfigLoader;
 import dev.rollcall.agent.etcd.rpc.EtcdGrpcService;
 import dev.rollcall.agent.grpc.ClientConnections;
@@ -12,8 +12,8 @@ import dev.rollcall.agent.grpc.ReadinessGate;
 import dev.rollcall.agent.grpc.ServerTransport;
 import dev.rollcall.agent.http.gateway.GatewayRoutes;
 import dev.rollcall.agent.http.metrics.GrpcMetrics;
-import dev.rollcall.agent.http.metrics.Metrics;
 import dev.rollcall.agent.member.membership.StartupProgress;
+import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.client;
 
+import dev.rollcall.agent.channel.Target;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.net.Authority;
 import java.util.ArrayList;
@@ -11,7 +12,7 @@ import java.util.Locale;
  *
  * @param tls whether connections use TLS
  */
-public record Endpoint(String host, int port, boolean tls) {
+public record Endpoint(String host, int port, boolean tls) implements Target {
     private static final String HTTP = "http://";
     private static final String HTTPS = "https://";
 
@@ -68,6 +69,7 @@ public record Endpoint(String host, int port, boolean tls) {
     }
 
     /** Host and port, with IPv6 addresses in brackets. */
+    @Override
     public String authority() {
         return new Authority(host, port).toString();
     }

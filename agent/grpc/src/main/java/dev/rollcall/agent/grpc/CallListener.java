@@ -1,5 +1,7 @@
 package dev.rollcall.agent.grpc;
 
+import dev.rollcall.agent.base.GrpcStatus;
+
 /**
  * Receives the request messages and lifecycle events of one gRPC call. Runs on the event loop of the call's connection,
  * with its Vert.x context.

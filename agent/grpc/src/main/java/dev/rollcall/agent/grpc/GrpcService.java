@@ -1,5 +1,7 @@
 package dev.rollcall.agent.grpc;
 
+import dev.rollcall.agent.base.GrpcStatus;
+
 /**
  * The call handler of a gRPC server, with its message size limit and overload status.
  *

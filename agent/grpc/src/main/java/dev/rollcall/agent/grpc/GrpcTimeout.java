@@ -1,5 +1,6 @@
 package dev.rollcall.agent.grpc;
 
+import dev.rollcall.agent.base.GrpcStatus;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 

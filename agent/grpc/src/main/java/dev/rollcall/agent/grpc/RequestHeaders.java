@@ -1,5 +1,6 @@
 package dev.rollcall.agent.grpc;
 
+import dev.rollcall.agent.base.GrpcStatus;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.util.AsciiString;
 import org.jspecify.annotations.Nullable;

@@ -13,7 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.channel.GrpcClient;
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.channel.Target;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
@@ -65,13 +65,14 @@ class ClientLimitsTest {
     }
 
     private GrpcChannel client(int port) {
-        return TestServer.await(Future.fromCompletionStage(clients.connect(new Endpoint("127.0.0.1", port))));
+        return TestServer.await(
+                Future.fromCompletionStage(clients.connect(new Local("127.0.0.1", port, false, "localhost"))));
     }
 
     /** Begins a call on its own connection, whose window is so small that responses wait in the server. */
     private TestCall beginNonReading(int port, String path) {
-        GrpcChannel channel = TestServer.await(
-                Future.fromCompletionStage(clients.connectWithFixedWindow(new Endpoint("127.0.0.1", port), 100)));
+        GrpcChannel channel = TestServer.await(Future.fromCompletionStage(
+                clients.connectWithFixedWindow(new Local("127.0.0.1", port, false, "localhost"), 100)));
         nonReading.add(channel);
         return new TestCall(channel, path);
     }
@@ -407,4 +408,6 @@ class ClientLimitsTest {
         reset.cancel();
         server.until("it is released", () -> memory.heldBytes() == 0);
     }
+
+    private record Local(String host, int port, boolean tls, String authority) implements Target {}
 }

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.config.Version;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.storage.api.AuthRoleAddRequest;
 import dev.rollcall.storage.api.AuthRoleListRequest;

@@ -1,5 +1,7 @@
 package dev.rollcall.agent.config;
 
+import dev.rollcall.agent.base.HttpUrl;
+import dev.rollcall.agent.base.WatchedFile;
 import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.ServiceDefinition;

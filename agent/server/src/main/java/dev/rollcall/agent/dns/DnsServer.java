@@ -2,7 +2,7 @@ package dev.rollcall.agent.dns;
 
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.flags.Flag;
-import dev.rollcall.agent.http.metrics.Metrics;
+import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.registry.dns.DnsQuery;
 import dev.rollcall.registry.dns.DnsResolver;

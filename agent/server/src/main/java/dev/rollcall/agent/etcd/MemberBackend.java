@@ -1,5 +1,7 @@
 package dev.rollcall.agent.etcd;
 
+import dev.rollcall.agent.base.Failures;
+import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
@@ -11,13 +13,11 @@ import dev.rollcall.agent.etcd.auth.Authentication;
 import dev.rollcall.agent.etcd.cluster.ClusterService;
 import dev.rollcall.agent.etcd.common.Access;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
-import dev.rollcall.agent.etcd.common.Failures;
 import dev.rollcall.agent.etcd.common.LeaderMonitor;
 import dev.rollcall.agent.etcd.common.MemberComponents;
 import dev.rollcall.agent.etcd.common.OpenStreams;
 import dev.rollcall.agent.etcd.common.Quota;
 import dev.rollcall.agent.etcd.common.ReadWorkers;
-import dev.rollcall.agent.etcd.common.Requests;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.ServedStream;
 import dev.rollcall.agent.etcd.common.Writes;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.etcd;
 
+import dev.rollcall.agent.base.Failures;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.etcd.common.Failures;
 import dev.rollcall.agent.etcd.common.OpenStreams;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.http;
 
-import dev.rollcall.agent.http.metrics.Counter;
-import dev.rollcall.agent.http.metrics.Gauge;
-import dev.rollcall.agent.http.metrics.Metrics;
+import dev.rollcall.agent.metrics.Counter;
+import dev.rollcall.agent.metrics.Gauge;
+import dev.rollcall.agent.metrics.Metrics;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.http;
 
+import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.net.Authority;
 import io.netty.util.NetUtil;
 import io.vertx.core.Handler;

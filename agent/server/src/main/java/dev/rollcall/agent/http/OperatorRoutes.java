@@ -1,10 +1,10 @@
 package dev.rollcall.agent.http;
 
+import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.Version;
-import dev.rollcall.agent.http.metrics.Metrics;
 import dev.rollcall.agent.http.metrics.MetricsPage;
+import dev.rollcall.agent.metrics.Metrics;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerRequest;

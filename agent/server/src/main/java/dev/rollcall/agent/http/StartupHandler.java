@@ -1,6 +1,6 @@
 package dev.rollcall.agent.http;
 
-import dev.rollcall.agent.http.metrics.Metrics;
+import dev.rollcall.agent.metrics.Metrics;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.http;
 
-import dev.rollcall.agent.grpc.GrpcStatus;
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.registry.port.KeyValueException;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;

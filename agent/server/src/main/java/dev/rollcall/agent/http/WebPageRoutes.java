@@ -1,6 +1,6 @@
 package dev.rollcall.agent.http;
 
-import dev.rollcall.agent.config.Version;
+import dev.rollcall.agent.base.Version;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;

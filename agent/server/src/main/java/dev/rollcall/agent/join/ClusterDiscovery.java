@@ -1,12 +1,12 @@
 package dev.rollcall.agent.join;
 
+import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.client.AuthenticatedBackend;
 import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.Upstream;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.member.membership.ClusterIdentity;
 import dev.rollcall.storage.api.KeyValue;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.member;
 
+import dev.rollcall.agent.base.HeapShares;
+import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.HeapShares;
-import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.member.api.LeaderMover;
 import dev.rollcall.agent.member.api.LeaseClock;
 import dev.rollcall.agent.member.api.MemberEvents;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.peer;
 
-import dev.rollcall.agent.config.HttpUrl;
+import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.peer.message.StreamKind;
 import dev.rollcall.raft.driver.DirectoryId;
 import dev.rollcall.raft.driver.HandshakeIdentity;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.peer;
 
-import dev.rollcall.agent.config.HttpUrl;
+import dev.rollcall.agent.base.HttpUrl;
 import io.vertx.core.Future;
 import java.util.List;
 

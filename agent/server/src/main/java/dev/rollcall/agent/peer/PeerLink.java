@@ -1,6 +1,6 @@
 package dev.rollcall.agent.peer;
 
-import dev.rollcall.agent.config.HttpUrl;
+import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.agent.peer.message.FrameType;
 import dev.rollcall.agent.peer.message.StreamKind;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.peer;
 
-import dev.rollcall.agent.config.HttpUrl;
+import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.tls.CertificateNames;
 import dev.rollcall.agent.tls.TlsCredentials;
 import io.vertx.core.Future;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.http.metrics.Metrics;
+import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.model.HostPort;
 import io.netty.buffer.ByteBufUtil;

@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.ConfigException;
-import dev.rollcall.agent.config.Version;
 import dev.rollcall.agent.config.flags.ConfigLoader;
-import dev.rollcall.agent.http.metrics.Metrics;
+import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.storage.api.AlarmType;
 import dev.rollcall.storage.api.EtcdError;

@@ -18,7 +18,7 @@ import dev.rollcall.agent.grpc.ConnectionLimits;
 import dev.rollcall.agent.grpc.GrpcServer;
 import dev.rollcall.agent.grpc.ReadinessGate;
 import dev.rollcall.agent.http.gateway.GatewayRoutes;
-import dev.rollcall.agent.http.metrics.Metrics;
+import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.PutRequest;
 import io.vertx.core.Future;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.config.HttpUrl;
+import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.peer.message.FrameType;
 import dev.rollcall.agent.tls.CertificateAuthority.Use;
 import dev.rollcall.agent.tls.CertificateAuthority.Validity;

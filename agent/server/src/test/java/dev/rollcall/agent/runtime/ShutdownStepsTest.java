@@ -2,7 +2,7 @@ package dev.rollcall.agent.runtime;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.config.ConfigException;
+import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.config.flags.ConfigLoader;
 import dev.rollcall.agent.runtime.ShutdownSteps.Step;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.config.flags;
 
+import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.WatchedFile;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.ConfigException;
-import dev.rollcall.agent.config.WatchedFile;
 import dev.rollcall.net.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,9 +1,9 @@
 package dev.rollcall.agent.config.flags;
 
+import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.ConfigException;
 import dev.rollcall.agent.config.ConfiguredRole;
-import dev.rollcall.agent.config.HttpUrl;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.config.flags;
 
-import dev.rollcall.agent.config.ConfigException;
+import dev.rollcall.agent.base.ConfigException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;

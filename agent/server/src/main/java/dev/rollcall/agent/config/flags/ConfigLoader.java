@@ -1,12 +1,12 @@
 package dev.rollcall.agent.config.flags;
 
+import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.HeapShares;
+import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.AgentConfig.AutoCompaction;
-import dev.rollcall.agent.config.ConfigException;
 import dev.rollcall.agent.config.ConfiguredRole;
-import dev.rollcall.agent.config.HeapShares;
 import dev.rollcall.agent.config.HostName;
-import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.config.LogFormat;
 import dev.rollcall.agent.config.LogLevel;
 import dev.rollcall.agent.config.UnixSocketUrl;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.config.flags;
 
-import dev.rollcall.agent.config.GoDuration;
+import dev.rollcall.agent.base.GoDuration;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.config.flags;
 
-import dev.rollcall.agent.config.ConfigException;
+import dev.rollcall.agent.base.ConfigException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

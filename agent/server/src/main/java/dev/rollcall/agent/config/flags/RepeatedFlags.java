@@ -1,7 +1,7 @@
 package dev.rollcall.agent.config.flags;
 
-import dev.rollcall.agent.config.ConfigException;
-import dev.rollcall.agent.config.HttpUrl;
+import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.HttpUrl;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.config.flags;
 
-import dev.rollcall.agent.config.ConfigException;
+import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import java.nio.file.Path;

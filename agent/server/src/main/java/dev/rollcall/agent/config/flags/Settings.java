@@ -1,7 +1,7 @@
 package dev.rollcall.agent.config.flags;
 
-import dev.rollcall.agent.config.ConfigException;
-import dev.rollcall.agent.config.WatchedFile;
+import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.WatchedFile;
 import dev.rollcall.net.text.TextFile;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package dev.rollcall.agent.config.flags;
 
+import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.ConfigException;
 import dev.rollcall.agent.config.ConfiguredRole;
-import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.config.UnixSocketUrl;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.agent.tls.TlsCredentials;

@@ -1,10 +1,10 @@
 package dev.rollcall.agent.config.flags;
 
-import dev.rollcall.agent.config.ConfigException;
-import dev.rollcall.agent.config.GoDuration;
-import dev.rollcall.agent.config.HttpUrl;
+import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.GoDuration;
+import dev.rollcall.agent.base.HttpUrl;
+import dev.rollcall.agent.base.WatchedFile;
 import dev.rollcall.agent.config.UnixSocketUrl;
-import dev.rollcall.agent.config.WatchedFile;
 import dev.rollcall.net.text.TextFile;
 import dev.rollcall.registry.check.CaCertificates;
 import java.io.IOException;

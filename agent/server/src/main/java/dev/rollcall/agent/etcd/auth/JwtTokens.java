@@ -1,8 +1,8 @@
 package dev.rollcall.agent.etcd.auth;
 
+import dev.rollcall.agent.base.WatchedFile;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.WatchedFile;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.tls.Pem;
 import dev.rollcall.storage.api.EtcdException;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.etcd.cluster;
 
+import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.config.ConfigException;
-import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
 import dev.rollcall.agent.etcd.common.MemberComponents;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;

@@ -1,10 +1,10 @@
 package dev.rollcall.agent.etcd.concurrency;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.etcd.common.Requests;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.LeaderRequest;

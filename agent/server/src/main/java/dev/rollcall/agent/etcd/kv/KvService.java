@@ -1,5 +1,6 @@
 package dev.rollcall.agent.etcd.kv;
 
+import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.etcd.common.Access;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
@@ -7,7 +8,6 @@ import dev.rollcall.agent.etcd.common.MemberComponents;
 import dev.rollcall.agent.etcd.common.Quota;
 import dev.rollcall.agent.etcd.common.ReadWorkers;
 import dev.rollcall.agent.etcd.common.RequestTimes;
-import dev.rollcall.agent.etcd.common.Requests;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.StoreViews;
 import dev.rollcall.agent.etcd.common.Writes;

@@ -1,14 +1,14 @@
 package dev.rollcall.agent.etcd.kv;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.agent.base.Failures;
+import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.etcd.common.Access;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
-import dev.rollcall.agent.etcd.common.Failures;
 import dev.rollcall.agent.etcd.common.MemberComponents;
 import dev.rollcall.agent.etcd.common.ReadWorkers;
-import dev.rollcall.agent.etcd.common.Requests;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.ServedStream;
 import dev.rollcall.agent.etcd.common.StoreViews;

@@ -1,9 +1,9 @@
 package dev.rollcall.agent.etcd.lease;
 
+import dev.rollcall.agent.base.Failures;
+import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.etcd.common.Failures;
 import dev.rollcall.agent.etcd.common.OpenStreams;
-import dev.rollcall.agent.etcd.common.Requests;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.ServedStream;
 import dev.rollcall.agent.member.api.LeaseClock;

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.etcd.lease;
 
 import com.google.protobuf.UnsafeByteOperations;
+import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.etcd.common.Access;
@@ -9,7 +10,6 @@ import dev.rollcall.agent.etcd.common.MemberComponents;
 import dev.rollcall.agent.etcd.common.OpenStreams;
 import dev.rollcall.agent.etcd.common.Quota;
 import dev.rollcall.agent.etcd.common.ReadWorkers;
-import dev.rollcall.agent.etcd.common.Requests;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.ServedStream;
 import dev.rollcall.agent.etcd.common.StoreViews;

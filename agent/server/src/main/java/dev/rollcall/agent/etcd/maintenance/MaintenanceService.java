@@ -1,14 +1,14 @@
 package dev.rollcall.agent.etcd.maintenance;
 
+import dev.rollcall.agent.base.Requests;
+import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.config.Version;
 import dev.rollcall.agent.etcd.common.Access;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
 import dev.rollcall.agent.etcd.common.MemberComponents;
 import dev.rollcall.agent.etcd.common.ReadWorkers;
 import dev.rollcall.agent.etcd.common.RequestTimes;
-import dev.rollcall.agent.etcd.common.Requests;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.ServedStream;
 import dev.rollcall.agent.etcd.common.StoreViews;

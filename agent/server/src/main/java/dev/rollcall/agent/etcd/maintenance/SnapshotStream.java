@@ -2,9 +2,9 @@ package dev.rollcall.agent.etcd.maintenance;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.rollcall.agent.base.Failures;
+import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.config.Version;
-import dev.rollcall.agent.etcd.common.Failures;
 import dev.rollcall.agent.etcd.common.ServedStream;
 import dev.rollcall.agent.member.api.StateSnapshots;
 import dev.rollcall.storage.api.SnapshotResponse;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.etcd.rpc;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.grpc.GrpcStatus;
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.grpc.ServerCall;
 import dev.rollcall.storage.api.EtcdException;
 import org.slf4j.Logger;

@@ -1,9 +1,9 @@
 package dev.rollcall.agent.etcd.rpc;
 
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.grpc.GrpcStatus;
 import dev.rollcall.agent.grpc.UnaryListener;
 import dev.rollcall.storage.api.EtcdError;
 

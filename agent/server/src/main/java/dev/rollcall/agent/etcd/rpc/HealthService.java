@@ -2,8 +2,8 @@ package dev.rollcall.agent.etcd.rpc;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.grpc.CallListener;
-import dev.rollcall.agent.grpc.GrpcStatus;
 import dev.rollcall.agent.grpc.ServiceRegistry;
 import dev.rollcall.agent.grpc.UnaryListener;
 import java.io.IOException;

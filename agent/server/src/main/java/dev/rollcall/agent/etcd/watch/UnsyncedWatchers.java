@@ -1,6 +1,6 @@
 package dev.rollcall.agent.etcd.watch;
 
-import dev.rollcall.agent.etcd.common.Failures;
+import dev.rollcall.agent.base.Failures;
 import dev.rollcall.agent.etcd.common.ReadBudget;
 import dev.rollcall.agent.etcd.common.ReadWorkers;
 import dev.rollcall.storage.api.EtcdError;

@@ -1,15 +1,15 @@
 package dev.rollcall.agent.etcd.watch;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.agent.base.GrpcStatus;
+import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.etcd.common.Access;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
 import dev.rollcall.agent.etcd.common.OpenStreams;
-import dev.rollcall.agent.etcd.common.Requests;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.ServedStream;
-import dev.rollcall.agent.grpc.GrpcStatus;
 import dev.rollcall.agent.member.api.ReadIndex;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.http.consul;
 
-import dev.rollcall.agent.config.Version;
+import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.http.consul.TableQueries.Elements;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;

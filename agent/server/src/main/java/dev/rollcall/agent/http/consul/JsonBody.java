@@ -1,6 +1,6 @@
 package dev.rollcall.agent.http.consul;
 
-import dev.rollcall.agent.config.GoDuration;
+import dev.rollcall.agent.base.GoDuration;
 import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonSize;

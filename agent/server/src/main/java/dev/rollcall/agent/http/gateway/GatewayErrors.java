@@ -1,6 +1,6 @@
 package dev.rollcall.agent.http.gateway;
 
-import dev.rollcall.agent.grpc.GrpcStatus;
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.http.RequestFailures;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.storage.api.EtcdException;

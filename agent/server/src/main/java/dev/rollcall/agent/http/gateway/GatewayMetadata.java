@@ -1,7 +1,7 @@
 package dev.rollcall.agent.http.gateway;
 
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.grpc.GrpcStatus;
 import dev.rollcall.agent.grpc.GrpcTimeout;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.http.HttpHeaders;

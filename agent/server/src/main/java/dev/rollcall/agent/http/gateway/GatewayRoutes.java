@@ -1,16 +1,16 @@
 package dev.rollcall.agent.http.gateway;
 
+import dev.rollcall.agent.base.GrpcStatus;
+import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.config.HeapShares;
 import dev.rollcall.agent.etcd.rpc.CallMeter;
 import dev.rollcall.agent.etcd.rpc.EtcdGrpcService;
 import dev.rollcall.agent.grpc.ClientConnections;
 import dev.rollcall.agent.grpc.ClientMemory;
-import dev.rollcall.agent.grpc.GrpcStatus;
 import dev.rollcall.agent.http.ClientDisconnect;
 import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.ListResponses;

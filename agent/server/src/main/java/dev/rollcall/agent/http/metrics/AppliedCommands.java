@@ -1,5 +1,8 @@
 package dev.rollcall.agent.http.metrics;
 
+import dev.rollcall.agent.metrics.Counter;
+import dev.rollcall.agent.metrics.Histogram;
+import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.storage.apply.CommandKind;
 import java.util.EnumMap;
 import java.util.Map;

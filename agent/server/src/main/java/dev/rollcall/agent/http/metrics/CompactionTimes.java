@@ -1,5 +1,8 @@
 package dev.rollcall.agent.http.metrics;
 
+import dev.rollcall.agent.metrics.Gauge;
+import dev.rollcall.agent.metrics.Histogram;
+import dev.rollcall.agent.metrics.Metrics;
 import java.util.concurrent.TimeUnit;
 
 /** Durations of compactions. Used by the apply thread. */

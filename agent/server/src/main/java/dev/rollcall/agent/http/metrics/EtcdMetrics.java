@@ -1,8 +1,11 @@
 package dev.rollcall.agent.http.metrics;
 
-import dev.rollcall.agent.config.Version;
+import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.etcd.common.RequestTimes;
 import dev.rollcall.agent.member.api.MemberInfo;
+import dev.rollcall.agent.metrics.Counter;
+import dev.rollcall.agent.metrics.Histogram;
+import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.peer.PeerTraffic;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.storage.apply.CommandKind;

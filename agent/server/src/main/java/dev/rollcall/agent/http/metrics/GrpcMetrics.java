@@ -1,7 +1,10 @@
 package dev.rollcall.agent.http.metrics;
 
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.etcd.rpc.CallMeter;
-import dev.rollcall.agent.grpc.GrpcStatus;
+import dev.rollcall.agent.metrics.Counter;
+import dev.rollcall.agent.metrics.Histogram;
+import dev.rollcall.agent.metrics.Metrics;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Set;
@@ -14,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  * clients.
  */
 public final class GrpcMetrics implements CallMeter.Source {
+    /** Default bounds of Prometheus client libraries; histograms can only be aggregated if their bounds are equal. */
+    private static final double[] CALLS = {0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10};
+
     /** Maximum number and length of client versions with a label of their own, because clients can send any text. */
     private static final int VERSIONS_MAX = 20;
 
@@ -141,8 +147,7 @@ public final class GrpcMetrics implements CallMeter.Source {
                 handled[code] =
                         metrics.counter("grpc_server_handled_total", "gRPC calls completed, by status code.", withCode);
             }
-            seconds = metrics.histogram(
-                    "grpc_server_handling_seconds", "Duration of gRPC calls.", Histogram.CALLS, labels);
+            seconds = metrics.histogram("grpc_server_handling_seconds", "Duration of gRPC calls.", CALLS, labels);
         }
     }
 }

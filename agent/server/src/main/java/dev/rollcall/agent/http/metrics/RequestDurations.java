@@ -1,5 +1,7 @@
 package dev.rollcall.agent.http.metrics;
 
+import dev.rollcall.agent.metrics.Histogram;
+import dev.rollcall.agent.metrics.Metrics;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.member.autopilot;
 
-import dev.rollcall.agent.config.ConfigException;
-import dev.rollcall.agent.config.HttpUrl;
+import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.HttpUrl;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;

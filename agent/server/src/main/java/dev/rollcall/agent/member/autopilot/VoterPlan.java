@@ -1,6 +1,6 @@
 package dev.rollcall.agent.member.autopilot;
 
-import dev.rollcall.agent.config.HttpUrl;
+import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.member.membership;
 
+import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.peer.ClusterInfoRequest;
 import dev.rollcall.agent.peer.PeerTls;

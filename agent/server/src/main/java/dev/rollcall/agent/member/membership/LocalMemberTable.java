@@ -1,6 +1,6 @@
 package dev.rollcall.agent.member.membership;
 
-import dev.rollcall.agent.config.HttpUrl;
+import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.member.consensus.LinearizableReads;
 import dev.rollcall.agent.peer.ClusterInfo;
 import dev.rollcall.agent.peer.LocalMembers;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.member.membership;
 
+import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfiguredRole;
-import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.peer.ClusterInfo;
 import dev.rollcall.agent.peer.ClusterInfoRequest;
 import dev.rollcall.agent.peer.PeerTls;

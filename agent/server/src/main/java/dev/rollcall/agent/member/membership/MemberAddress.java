@@ -1,7 +1,7 @@
 package dev.rollcall.agent.member.membership;
 
+import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.member.MemberTable;

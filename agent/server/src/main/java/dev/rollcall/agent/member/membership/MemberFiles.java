@@ -1,10 +1,10 @@
 package dev.rollcall.agent.member.membership;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.base.HeapShares;
+import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfiguredRole;
-import dev.rollcall.agent.config.HeapShares;
-import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.member.api.MemberRemovedException;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.peer.ClusterInfo;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.member.membership;
 
-import dev.rollcall.agent.config.HttpUrl;
+import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.member.api.Proposer;
 import dev.rollcall.agent.member.api.ReadIndex;
 import dev.rollcall.agent.peer.Peers;

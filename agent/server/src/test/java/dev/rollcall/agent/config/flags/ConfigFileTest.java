@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.ConfigException;
 import dev.rollcall.agent.config.LogLevel;
 import java.io.IOException;
 import java.nio.file.Files;

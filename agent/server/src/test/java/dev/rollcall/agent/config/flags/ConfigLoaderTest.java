@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.AgentConfig.AutoCompaction;
-import dev.rollcall.agent.config.ConfigException;
 import dev.rollcall.agent.config.ConfiguredRole;
-import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.config.LogFormat;
 import dev.rollcall.agent.config.LogLevel;
 import dev.rollcall.agent.config.UnixSocketUrl;

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.ConfigException;
-import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.config.UnixSocketUrl;
 import dev.rollcall.agent.tls.CertificateAuthority.Use;
 import dev.rollcall.agent.tls.CertificateAuthority.Validity;

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.base.WatchedFile;
 import dev.rollcall.agent.client.AuthenticatedBackend;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.Watch;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.WatchedFile;
 import dev.rollcall.agent.config.flags.ConfigLoader;
 import dev.rollcall.agent.etcd.FakeMember;
 import dev.rollcall.agent.etcd.MemberBackend;

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import dev.rollcall.agent.base.WatchedFile;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.WatchedFile;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.storage.auth.Principal;
 import java.io.IOException;

@@ -9,7 +9,7 @@ import dev.rollcall.agent.grpc.GrpcServer;
 import dev.rollcall.agent.grpc.ReadinessGate;
 import dev.rollcall.agent.grpc.ServerTransport;
 import dev.rollcall.agent.http.metrics.GrpcMetrics;
-import dev.rollcall.agent.http.metrics.Metrics;
+import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Context;

@@ -27,7 +27,7 @@ import dev.rollcall.agent.grpc.KeepaliveTimes;
 import dev.rollcall.agent.grpc.ServerTls;
 import dev.rollcall.agent.grpc.ServerTransport;
 import dev.rollcall.agent.http.metrics.GrpcMetrics;
-import dev.rollcall.agent.http.metrics.Metrics;
+import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.tls.CertificateAuthority;
 import dev.rollcall.agent.tls.CertificateDirectory;
 import dev.rollcall.agent.tls.TlsCredentials;

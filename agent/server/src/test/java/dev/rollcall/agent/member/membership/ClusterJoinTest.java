@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.config.ConfigException;
+import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.config.flags.ConfigLoader;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.peer.ClusterInfo;

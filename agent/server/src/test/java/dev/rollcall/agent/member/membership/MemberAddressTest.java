@@ -2,9 +2,9 @@ package dev.rollcall.agent.member.membership;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.ConfigException;
-import dev.rollcall.agent.config.HttpUrl;
 import dev.rollcall.agent.config.flags.ConfigLoader;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.storage.member.MemberRole;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.http.consul.common;
 
-import dev.rollcall.agent.config.GoDuration;
+import dev.rollcall.agent.base.GoDuration;
 import io.vertx.core.MultiMap;
 import io.vertx.ext.web.RoutingContext;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.http.consul.common;
 
-import dev.rollcall.agent.grpc.GrpcStatus;
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.http.RequestFailures;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.http.body.RejectedException;

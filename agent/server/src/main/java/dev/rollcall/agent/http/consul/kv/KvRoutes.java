@@ -1,8 +1,8 @@
 package dev.rollcall.agent.http.consul.kv;
 
+import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.config.HeapShares;
 import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.consul.common.BlockingQueryLimit;

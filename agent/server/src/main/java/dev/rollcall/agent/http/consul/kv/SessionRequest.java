@@ -1,6 +1,6 @@
 package dev.rollcall.agent.http.consul.kv;
 
-import dev.rollcall.agent.config.GoDuration;
+import dev.rollcall.agent.base.GoDuration;
 import dev.rollcall.agent.http.body.RejectedException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.metrics;
+package dev.rollcall.agent.metrics;
 
 import java.util.ArrayList;
 import java.util.Collections;
@@ -84,25 +84,26 @@ public final class Metrics {
     }
 
     /** Returns the histogram with this name and labels, and registers it on the first call. */
-    Histogram histogram(String name, String help, double[] bounds, String... labels) {
+    public Histogram histogram(String name, String help, double[] bounds, String... labels) {
         Object series = family(name, help, "histogram").computeIfAbsent(labels(labels), key -> new Histogram(bounds));
         return require(name, series, Histogram.class);
     }
 
     /** Returns a counter per member, labelled with its hexadecimal id. */
-    LongFunction<Counter> counters(String name, String help, String label) {
+    public LongFunction<Counter> counters(String name, String help, String label) {
         family(name, help, "counter");
         return id -> counter(name, help, label, Long.toHexString(id));
     }
 
     /** Returns a gauge per member, labelled with its hexadecimal id. */
-    LongFunction<Gauge> gauges(String name, String help, String label) {
+    public LongFunction<Gauge> gauges(String name, String help, String label) {
         family(name, help, "gauge");
         return id -> gauge(name, help, label, Long.toHexString(id));
     }
 
     /** Returns a duration histogram per member, labelled with its hexadecimal id. */
-    LongFunction<Histogram> histograms(String name, String help, double firstBoundSeconds, int bounds, String label) {
+    public LongFunction<Histogram> histograms(
+            String name, String help, double firstBoundSeconds, int bounds, String label) {
         family(name, help, "histogram");
         return id -> histogram(name, help, firstBoundSeconds, bounds, label, Long.toHexString(id));
     }

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.metrics;
+package dev.rollcall.agent.metrics;
 
 /** A value that can increase and decrease. Thread-safe. */
 public final class Gauge {

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.config;
+package dev.rollcall.agent.base;
 
 import java.math.BigDecimal;
 import java.time.Duration;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.metrics;
+package dev.rollcall.agent.metrics;
 
 import java.util.Arrays;
 import java.util.concurrent.atomic.DoubleAdder;
@@ -7,9 +7,6 @@ import java.util.concurrent.atomic.LongAdder;
 /** A histogram with fixed buckets, usually of durations. Thread-safe. */
 public final class Histogram {
     private static final double NANOS_PER_SECOND = 1e9;
-
-    /** Default bounds of Prometheus client libraries; histograms can only be aggregated if their bounds are equal. */
-    static final double[] CALLS = {0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10};
 
     private final double[] bounds;
     private final LongAdder[] buckets;
@@ -26,7 +23,7 @@ public final class Histogram {
      * Returns bounds that double from the first one. etcd uses them for disks and peers, so its dashboards work with
      * these histograms.
      */
-    static double[] doubling(double first, int count) {
+    public static double[] doubling(double first, int count) {
         double[] bounds = new double[count];
         double bound = first;
         for (int i = 0; i < count; i++) {
@@ -42,7 +39,7 @@ public final class Histogram {
     }
 
     /** Records a value in the unit of the bounds. */
-    void record(double value) {
+    public void record(double value) {
         int bucket = 0;
         while (bucket < bounds.length && value > bounds[bucket]) {
             bucket++;

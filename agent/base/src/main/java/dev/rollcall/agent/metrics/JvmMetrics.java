@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.metrics;
+package dev.rollcall.agent.metrics;
 
 import io.micrometer.core.instrument.binder.jvm.ClassLoaderMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.config;
+package dev.rollcall.agent.base;
 
 /**
  * Maximum heap use of each part of the agent. Large heaps use fixed sizes; small heaps are divided proportionally.

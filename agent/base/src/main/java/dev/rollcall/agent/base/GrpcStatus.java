@@ -1,4 +1,4 @@
-package dev.rollcall.agent.grpc;
+package dev.rollcall.agent.base;
 
 import java.nio.charset.StandardCharsets;
 
@@ -58,7 +58,7 @@ public record GrpcStatus(int code, String message) {
      * The message as the value of the {@code grpc-message} header: UTF-8, with every byte but printable ASCII, and the percent sign
      * itself, written as {@code %XX}. Source: gRPC over HTTP/2, "Responses".
      */
-    String encodedMessage() {
+    public String encodedMessage() {
         if (message.chars().allMatch(GrpcStatus::isPlain)) {
             return message;
         }

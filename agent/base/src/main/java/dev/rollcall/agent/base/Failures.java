@@ -1,4 +1,4 @@
-package dev.rollcall.agent.etcd.common;
+package dev.rollcall.agent.base;
 
 import dev.rollcall.storage.api.EtcdException;
 import org.slf4j.Logger;

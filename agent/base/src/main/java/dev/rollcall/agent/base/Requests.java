@@ -1,4 +1,4 @@
-package dev.rollcall.agent.etcd.common;
+package dev.rollcall.agent.base;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;

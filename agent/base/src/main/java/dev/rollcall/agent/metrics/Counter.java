@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.metrics;
+package dev.rollcall.agent.metrics;
 
 import java.util.concurrent.atomic.LongAdder;
 

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.config;
+package dev.rollcall.agent.base;
 
 import dev.rollcall.net.text.TextFile;
 import java.io.IOException;

@@ -1,6 +1,5 @@
 package dev.rollcall.agent.channel;
 
-import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.tls.TlsCredentials;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
@@ -37,18 +36,18 @@ public final class GrpcClient implements AutoCloseable {
     }
 
     /** Opens a connection; completes when the server's SETTINGS frame has arrived. The caller sets the timeout. */
-    public CompletableFuture<GrpcChannel> connect(Endpoint endpoint) {
+    public CompletableFuture<GrpcChannel> connect(Target endpoint) {
         return connect(endpoint, (channel, ready) -> new GrpcChannel(channel, endpoint.authority(), ready));
     }
 
     /** Opens a connection that never sends WINDOW_UPDATE, so that responses beyond this stream window wait in the server. */
-    public CompletableFuture<GrpcChannel> connectWithFixedWindow(Endpoint endpoint, int windowBytes) {
+    public CompletableFuture<GrpcChannel> connectWithFixedWindow(Target endpoint, int windowBytes) {
         return connect(
                 endpoint, (channel, ready) -> new GrpcChannel(channel, endpoint.authority(), ready, windowBytes, true));
     }
 
     /** @param protocol runs on the event loop before the first read; adds its handlers and completes the future */
-    public <T> CompletableFuture<T> connect(Endpoint endpoint, BiConsumer<Channel, CompletableFuture<T>> protocol) {
+    public <T> CompletableFuture<T> connect(Target endpoint, BiConsumer<Channel, CompletableFuture<T>> protocol) {
         CompletableFuture<T> ready = new CompletableFuture<>();
         InetSocketAddress address = new InetSocketAddress(endpoint.host(), endpoint.port());
         Channel channel = channels.newChannel();

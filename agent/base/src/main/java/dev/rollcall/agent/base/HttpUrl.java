@@ -1,4 +1,4 @@
-package dev.rollcall.agent.config;
+package dev.rollcall.agent.base;
 
 import dev.rollcall.net.Authority;
 import dev.rollcall.net.text.HostNames;
