@@ -15,8 +15,12 @@
     <module>base</module>
     <module>client</module>
     <module>grpc</module>
+    <module>member</module>
+    <module>api</module>
+    <module>discovery</module>
     <module>cli</module>
     <module>server</module>
+    <module>fleet</module>
     <module>bench</module>
     <module>all</module>
   </modules>

@@ -63,6 +63,12 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- Only so that its jar is built before the tests. -->
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-fleet</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>

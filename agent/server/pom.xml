@@ -8,7 +8,7 @@
   </parent>
   <artifactId>rollcall-agent-server</artifactId>
   <name>Rollcall :: agent :: server</name>
-  <description>The agent process: Raft member, etcd services, HTTP APIs, DNS.</description>
+  <description>The agent process: flags, roles, logging, and the wiring of all parts.</description>
 
   <properties>
     <!-- An installation: the launcher, the runnable jar and its libraries. -->
@@ -16,6 +16,18 @@
   </properties>
 
   <dependencies>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-member</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-discovery</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-api</artifactId>
+    </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-agent-base</artifactId>
@@ -61,43 +73,6 @@
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-web</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.micrometer</groupId>
-      <artifactId>micrometer-registry-prometheus</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.hazelcast</groupId>
-      <artifactId>hazelcast</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.google.re2j</groupId>
-      <artifactId>re2j</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.bouncycastle</groupId>
-      <artifactId>bcprov-jdk18on</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.jsonwebtoken</groupId>
-      <artifactId>jjwt-api</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.jsonwebtoken</groupId>
-      <artifactId>jjwt-impl</artifactId>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.jsonwebtoken</groupId>
-      <artifactId>jjwt-jackson</artifactId>
-      <scope>runtime</scope>
-      <exclusions>
-        <exclusion>
-          <!-- An old version, which a program that depends on this jar would get. jackson-dataformat-yaml brings ours. -->
-          <groupId>com.fasterxml.jackson.core</groupId>
-          <artifactId>jackson-databind</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>
@@ -165,16 +140,6 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>com.ecwid.consul</groupId>
-      <artifactId>consul-api</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.vertx</groupId>
-      <artifactId>vertx-consul-client</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
@@ -211,7 +176,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/server may use raft, storage, storage/api, registry, registry/net, agent/grpc and agent/client, and agent/cli in runtime scope only</message>
+                  <message>agent/server may use agent/member, agent/discovery and what they use, and agent/cli in runtime scope only</message>
                   <excludes>
                     <exclude>dev.rollcall:*:*:jar:compile</exclude>
                     <exclude>dev.rollcall:*:*:jar:runtime</exclude>
@@ -226,6 +191,10 @@
                     <include>dev.rollcall:rollcall-agent-client</include>
                     <include>dev.rollcall:rollcall-agent-cli:*:jar:runtime</include>
                     <include>dev.rollcall:rollcall-agent-base</include>
+                    <include>dev.rollcall:rollcall-agent-member</include>
+                    <include>dev.rollcall:rollcall-agent-discovery</include>
+                    <include>dev.rollcall:rollcall-agent-api</include>
+                    <include>dev.rollcall:rollcall-resolver</include>
                   </includes>
                 </bannedDependencies>
               </rules>
@@ -395,6 +364,36 @@
         <dependency>
           <groupId>dev.rollcall</groupId>
           <artifactId>rollcall-net</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-agent-base</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-agent-client</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-agent-member</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-agent-api</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-agent-discovery</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>

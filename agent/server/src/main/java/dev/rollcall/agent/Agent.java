@@ -20,7 +20,6 @@ import dev.rollcall.agent.http.BackendHealth;
 import dev.rollcall.agent.http.DiagnosticsRoutes;
 import dev.rollcall.agent.http.OperatorRoutes;
 import dev.rollcall.agent.http.StartupHandler;
-import dev.rollcall.agent.http.WebPageRoutes;
 import dev.rollcall.agent.http.gateway.GatewayRoutes;
 import dev.rollcall.agent.http.metrics.GrpcMetrics;
 import dev.rollcall.agent.join.ClusterDiscovery;
@@ -32,6 +31,7 @@ import dev.rollcall.agent.member.membership.StartupProgress;
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.agent.net.HostResolver;
+import dev.rollcall.agent.page.WebPageRoutes;
 import dev.rollcall.agent.runtime.IdleCheck;
 import dev.rollcall.agent.runtime.ShutdownSteps;
 import dev.rollcall.agent.runtime.ShutdownSteps.Step;
@@ -291,7 +291,10 @@ public final class Agent {
             if (role != ConfiguredRole.CLIENT) {
                 DataDirectory.check(config.storage().dataDir()); // before this agent joins a cluster
             }
-            Agent agent = new Agent(LostDisk.check(ClusterDiscovery.complete(config)), role == ConfiguredRole.VOTER);
+            AgentConfig complete = ClusterDiscovery.complete(config);
+            List<String> rejoin = LostDisk.check(complete.member());
+            Agent agent =
+                    new Agent(rejoin.isEmpty() ? complete : complete.joining(rejoin), role == ConfiguredRole.VOTER);
             // Before the start, which can take minutes for a large store.
             Runtime.getRuntime().addShutdownHook(new Thread(() -> agent.shutDown(failed.get()), "stop"));
             agent.start();
@@ -301,7 +304,7 @@ public final class Agent {
             log.error("cannot start: {}", e.getMessage());
             log.debug("cannot start", e);
             if (e instanceof MemberRemovedException) {
-                LostDisk.prepareRejoin(config);
+                LostDisk.prepareRejoin(config.member());
             }
         }
         return 1;
@@ -318,7 +321,7 @@ public final class Agent {
             log.info("stopped during startup");
         }
         if (isRemoved()) {
-            LostDisk.prepareRejoin(config);
+            LostDisk.prepareRejoin(config.member());
         }
         ProcessLog.halt(isRemoved() ? 1 : 0);
     }
@@ -411,7 +414,8 @@ public final class Agent {
         OperatorRoutes.mount(
                 vertx,
                 router,
-                new OperatorRoutes.Parts(config, created.health(), metrics, created.own(), created.probes()));
+                new OperatorRoutes.Parts(
+                        config.hostNames(), created.health(), metrics, created.own(), created.probes()));
         diagnostics.mountOn(router);
         created.discovery().mountOn(router);
         gateway.mountOn(router);

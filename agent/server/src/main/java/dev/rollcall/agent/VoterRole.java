@@ -9,17 +9,18 @@ import dev.rollcall.agent.etcd.common.MemberComponents;
 import dev.rollcall.agent.etcd.common.OpenStreams;
 import dev.rollcall.agent.etcd.common.StoreViews;
 import dev.rollcall.agent.etcd.concurrency.ConcurrencyBackend;
-import dev.rollcall.agent.http.metrics.AppliedCommands;
-import dev.rollcall.agent.http.metrics.CompactionTimes;
-import dev.rollcall.agent.http.metrics.EtcdMetrics;
-import dev.rollcall.agent.http.metrics.RecentAverage;
-import dev.rollcall.agent.http.metrics.SnapshotTransfers;
+import dev.rollcall.agent.log.ProcessLog;
 import dev.rollcall.agent.member.Member;
 import dev.rollcall.agent.member.api.MemberEvents;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.member.apply.AutoCompactor;
 import dev.rollcall.agent.member.consensus.Fatal;
 import dev.rollcall.agent.member.membership.StartupProgress;
+import dev.rollcall.agent.member.metrics.AppliedCommands;
+import dev.rollcall.agent.member.metrics.CompactionTimes;
+import dev.rollcall.agent.member.metrics.EtcdMetrics;
+import dev.rollcall.agent.member.metrics.RecentAverage;
+import dev.rollcall.agent.member.metrics.SnapshotTransfers;
 import dev.rollcall.agent.metrics.Counter;
 import dev.rollcall.agent.metrics.Histogram;
 import dev.rollcall.agent.metrics.Metrics;
@@ -75,7 +76,12 @@ final class VoterRole implements AgentRole {
         requireHeapFor(config.limits().maxRequestBytes());
         this.vertx = vertx;
         this.config = config;
-        this.member = new Member(vertx, config, Fatal.halt(), events(new EtcdMetrics(metrics), exitRemoved), recovery);
+        this.member = new Member(
+                vertx,
+                config.member(),
+                Fatal.halt(() -> ProcessLog.halt(1)),
+                events(new EtcdMetrics(metrics), exitRemoved),
+                recovery);
         this.backend = new MemberBackend(
                 vertx,
                 new MemberComponents(
@@ -89,7 +95,7 @@ final class VoterRole implements AgentRole {
                         member.info(),
                         new EtcdMetrics(metrics).requests()),
                 limits(config.limits()),
-                config.auth());
+                config.auth().clients());
         this.withLocks = new ConcurrencyBackend(vertx, backend);
         this.compactor = new AutoCompactor(
                 config.storage().autoCompaction(),

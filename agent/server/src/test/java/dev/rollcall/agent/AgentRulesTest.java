@@ -34,8 +34,11 @@ class AgentRulesTest {
     static void packagesHaveAboutTwentyClassesAtMost(JavaClasses all) {
         Map<String, Long> sizes = all.stream()
                 .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
-                .filter(type ->
-                        type.getSource().orElseThrow().getUri().toString().contains("/agent/server/"))
+                .filter(type -> type.getSource()
+                        .orElseThrow()
+                        .getUri()
+                        .toString()
+                        .matches(".*/agent/(server|member|api|discovery)/.*"))
                 .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting()));
         assertTrue(sizes.containsKey("dev.rollcall.agent"));
         sizes.forEach((name, size) -> assertTrue(size <= 21, name + " has " + size + " classes: split it"));

@@ -12,6 +12,7 @@ import com.sun.net.httpserver.HttpsServer;
 import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.cli.Commands;
 import dev.rollcall.agent.config.flags.ConfigLoader;
+import dev.rollcall.agent.etcd.rpc.ApiFixture;
 import dev.rollcall.agent.etcd.rpc.MemoryBackend;
 import dev.rollcall.agent.etcd.rpc.ServerFixture;
 import dev.rollcall.agent.grpc.GrpcServer;
@@ -412,7 +413,7 @@ class CommandsTest {
     @Test
     void takesArgumentsAndVariablesLiterally(@TempDir Path directory) throws IOException {
         String value = "@" + Files.writeString(directory.resolve("file"), "content");
-        try (ServerFixture server = new ServerFixture()) {
+        try (ApiFixture server = new ApiFixture()) {
             String at =
                     ServerFixture.endpoint(server.serve(new MemoryBackend())).toString();
             assertEquals(0, run("kv", "put", "@@k", value, "--endpoints", at));
@@ -518,7 +519,7 @@ class CommandsTest {
 
     @Test
     void readsAndWritesKeys() {
-        try (ServerFixture server = new ServerFixture()) {
+        try (ApiFixture server = new ApiFixture()) {
             GrpcServer port = server.serve(new MemoryBackend());
             String at = ServerFixture.endpoint(port).toString();
             assertEquals(0, run("kv", "put", "a/b", "1", "--endpoints", at));

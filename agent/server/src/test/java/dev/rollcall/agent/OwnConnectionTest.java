@@ -12,6 +12,7 @@ import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.flags.ConfigLoader;
+import dev.rollcall.agent.etcd.rpc.ApiFixture;
 import dev.rollcall.agent.etcd.rpc.MemoryBackend;
 import dev.rollcall.agent.etcd.rpc.ServerFixture;
 import dev.rollcall.agent.grpc.ConnectionLimits;
@@ -39,7 +40,7 @@ class OwnConnectionTest {
     private static final ByteString KEY = ByteString.copyFromUtf8("k");
     private static final CallContext CLIENT = new CallContext(false, null, 0, "127.0.0.1:1");
 
-    private final ServerFixture server = new ServerFixture();
+    private final ApiFixture server = new ApiFixture();
     private final MemoryBackend member = new MemoryBackend();
 
     @AfterEach

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.ClientOptions;
+import dev.rollcall.agent.etcd.rpc.ApiFixture;
 import dev.rollcall.agent.etcd.rpc.MemoryBackend;
 import dev.rollcall.agent.etcd.rpc.ServerFixture;
 import dev.rollcall.storage.api.StatusResponse;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class StatusProbesTest {
-    private final ServerFixture fixture = new ServerFixture();
+    private final ApiFixture fixture = new ApiFixture();
     private final MemoryBackend backend = new MemoryBackend();
 
     @AfterEach

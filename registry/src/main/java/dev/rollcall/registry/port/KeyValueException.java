@@ -1,5 +1,7 @@
 package dev.rollcall.registry.port;
 
+import org.jspecify.annotations.Nullable;
+
 /** Thrown if the store rejects or cannot serve a call of {@link KeyValue}. */
 public final class KeyValueException extends RuntimeException {
     static final int UNIMPLEMENTED = 12;
@@ -13,7 +15,12 @@ public final class KeyValueException extends RuntimeException {
      * @param message error message of the store
      */
     public KeyValueException(int code, String message) {
-        super(message, null, false, false);
+        this(code, message, null);
+    }
+
+    /** @param cause the error as the client of the store reports it */
+    public KeyValueException(int code, String message, @Nullable Throwable cause) {
+        super(message, cause, false, false);
         this.code = code;
     }
 

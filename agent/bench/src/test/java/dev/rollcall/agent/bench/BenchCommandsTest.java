@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.cli.Commands;
+import dev.rollcall.agent.etcd.rpc.ApiFixture;
 import dev.rollcall.agent.etcd.rpc.MemoryBackend;
 import dev.rollcall.agent.etcd.rpc.ServerFixture;
 import dev.rollcall.storage.api.EtcdError;
@@ -26,7 +27,7 @@ class BenchCommandsTest {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
     private final MemoryBackend backend = new MemoryBackend();
-    private final ServerFixture fixture = new ServerFixture();
+    private final ApiFixture fixture = new ApiFixture();
     private String at = "";
 
     @BeforeEach

@@ -2,11 +2,18 @@ package dev.rollcall.agent.config;
 
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.base.WatchedFile;
+import dev.rollcall.agent.dns.DnsConfig;
+import dev.rollcall.agent.member.api.MemberConfig;
+import dev.rollcall.agent.member.api.MemberConfig.AutoCompaction;
+import dev.rollcall.agent.member.api.MemberConfig.Bootstrap;
+import dev.rollcall.agent.member.api.MemberConfig.Snapshots;
+import dev.rollcall.agent.member.api.MemberConfig.Timing;
+import dev.rollcall.agent.member.api.MemberConfig.Voters;
 import dev.rollcall.agent.tls.TlsCredentials;
-import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.ServiceDefinition;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -55,6 +62,37 @@ public record AgentConfig(
         return with(
                 new Identity(ConfiguredRole.AUTO, identity.name(), identity.agentId(), identity.hostName()),
                 cluster.with(endpoints, bootstrap.joining(bootstrap.initialAdvertisePeerUrls(), Map.of())));
+    }
+
+    /** The part that a member needs. */
+    public MemberConfig member() {
+        return new MemberConfig(
+                identity.name(),
+                identity.role() != ConfiguredRole.VOTER,
+                storage.dataDir(),
+                new MemberConfig.Urls(cluster.listenPeerUrls(), listen.clientUrls(), listen.advertiseClientUrls()),
+                tls.peers(),
+                tls.peerAddresses(),
+                cluster.bootstrap(),
+                cluster.strictReconfigCheck(),
+                cluster.voters(),
+                cluster.timing(),
+                storage.snapshots(),
+                new MemberConfig.Limits(
+                        limits.maxRequestBytes(),
+                        limits.maxLearners(),
+                        limits.quotaBackendBytes(),
+                        limits.requestTimeout()));
+    }
+
+    /** The host names that HTTP requests may have, see {@code HostHeaderFilter}. */
+    public List<String> hostNames() {
+        List<String> names = new ArrayList<>(listen.hostWhitelist());
+        names.add(identity.hostName());
+        names.add(identity.hostName().split("\\.", 2)[0]);
+        listen.advertiseClientUrls().forEach(url -> names.add(url.host()));
+        cluster.bootstrap().initialAdvertisePeerUrls().forEach(url -> names.add(url.host()));
+        return names;
     }
 
     private AgentConfig with(Identity otherIdentity, Cluster otherCluster) {
@@ -153,44 +191,23 @@ public record AgentConfig(
             String datacenter,
             boolean protection,
             boolean scriptChecks,
-            Dns dns) {
+            DnsConfig dns) {
         public Discovery {
             services = List.copyOf(services);
         }
     }
 
     /**
-     * Authentication of clients. It is enabled in the store, by {@code etcdctl auth enable}.
+     * Authentication.
      *
-     * @param jwt settings of JSON Web Tokens; null for simple tokens
-     * @param tokenTtl how long a simple token is valid after its last use
-     * @param bcryptCost cost of hashing a password, as the logarithm of the number of rounds
+     * @param clients how the clients of a member log in
      * @param agent user that registers the services of this agent; null for none
      * @param reader user that serves queries over HTTP and DNS; null for none
      */
     public record Auth(
-            @Nullable Jwt jwt,
-            Duration tokenTtl,
-            int bcryptCost,
+            MemberConfig.Auth clients,
             @Nullable Credentials agent,
-            @Nullable Credentials reader) {
-        /** etcd's defaults. */
-        public static final Auth DEFAULT = new Auth(null, Duration.ofMinutes(5), 10, null, null);
-    }
-
-    /**
-     * Settings of JSON Web Tokens.
-     *
-     * @param method signature algorithm, for example {@code RS256}
-     * @param publicKey PEM file that verifies tokens; null if it follows from the private key
-     * @param privateKey PEM file that signs tokens, or the secret of an HMAC; null on a member that only verifies
-     * @param ttl how long a token is valid
-     */
-    public record Jwt(
-            String method,
-            @Nullable WatchedFile<byte[]> publicKey,
-            @Nullable WatchedFile<byte[]> privateKey,
-            Duration ttl) {}
+            @Nullable Credentials reader) {}
 
     /**
      * Name and password of a user. Its text does not contain the password.
@@ -227,26 +244,12 @@ public record AgentConfig(
     }
 
     /**
-     * DNS server settings.
-     *
-     * @param listen addresses for UDP and TCP; empty disables both
-     * @param domain suffix of all service names, in lower case and without the final dot
-     * @param ttlSeconds TTL of records
-     * @param recursors name servers that queries for other names are forwarded to; empty refuses such queries
-     */
-    public record Dns(List<HostPort> listen, String domain, int ttlSeconds, List<HostPort> recursors) {
-        public Dns {
-            listen = List.copyOf(listen);
-            recursors = List.copyOf(recursors);
-        }
-    }
-
-    /**
      * Cluster settings. A client agent uses only {@code join}; the others have their defaults.
      *
      * @param join {@code host:port} or https URLs of the members that an agent without a store connects to; empty on a voter
      * @param listenPeerUrls addresses that the peer port listens on; empty for this member's peer URLs in the cluster
      * @param bootstrap how the member creates or joins its cluster
+     * @param discovery where a new cluster finds its members; null if {@code bootstrap} has them
      * @param strictReconfigCheck reject membership changes that would cost the cluster its quorum
      * @param voters how the leader replaces voters
      * @param timing heartbeat interval and election timeout
@@ -255,6 +258,7 @@ public record AgentConfig(
             List<String> join,
             List<HttpUrl> listenPeerUrls,
             Bootstrap bootstrap,
+            @Nullable DiscoveryService discovery,
             boolean strictReconfigCheck,
             Voters voters,
             Timing timing) {
@@ -264,46 +268,9 @@ public record AgentConfig(
 
         /** The same settings with another way to find the cluster. */
         public Cluster with(List<String> endpoints, Bootstrap other) {
-            return new Cluster(endpoints, listenPeerUrls, other, strictReconfigCheck, voters, timing);
+            return new Cluster(endpoints, listenPeerUrls, other, null, strictReconfigCheck, voters, timing);
         }
     }
-
-    /**
-     * How a member creates or joins its cluster.
-     *
-     * @param initialAdvertisePeerUrls peer URLs of this member, used at the first start only
-     * @param initialCluster peer URLs by member name, in the order given; used at the first start only, and empty at a later
-     *     start that omits the flag
-     * @param existing {@code --initial-cluster-state existing}: this member joins a running cluster
-     * @param token distinguishes clusters that have the same URLs
-     * @param discovery where a new cluster finds its members; null if {@code initialCluster} has them
-     * @param forceNewCluster turn this member into a single-member cluster after a permanent loss of quorum
-     */
-    public record Bootstrap(
-            List<HttpUrl> initialAdvertisePeerUrls,
-            Map<String, List<HttpUrl>> initialCluster,
-            boolean existing,
-            String token,
-            @Nullable DiscoveryService discovery,
-            boolean forceNewCluster) {
-        /** The same settings for a new member of a running cluster. */
-        public Bootstrap joining(List<HttpUrl> peerUrls, Map<String, List<HttpUrl>> members) {
-            return new Bootstrap(peerUrls, Map.copyOf(members), true, token, null, false);
-        }
-
-        /** The same settings for a new cluster with these members. */
-        public Bootstrap creating(Map<String, List<HttpUrl>> members) {
-            return new Bootstrap(initialAdvertisePeerUrls, Map.copyOf(members), false, token, null, false);
-        }
-    }
-
-    /**
-     * Timing of heartbeats and elections.
-     *
-     * @param heartbeatMs milliseconds between a leader's heartbeats
-     * @param electionMs minimum election timeout in milliseconds
-     */
-    public record Timing(int heartbeatMs, int electionMs) {}
 
     /**
      * An etcd cluster in which the members of a new cluster find each other.
@@ -322,14 +289,6 @@ public record AgentConfig(
             endpoints = List.copyOf(endpoints);
         }
     }
-
-    /**
-     * How the leader replaces voters.
-     *
-     * @param count number of voters that it keeps; 0 if only clients change the membership
-     * @param replaceDeadAfter time after which an unreachable voter is replaced, in whole seconds
-     */
-    public record Voters(int count, Duration replaceDeadAfter) {}
 
     /**
      * Keepalive settings of gRPC connections.
@@ -360,33 +319,5 @@ public record AgentConfig(
             int maxLearners,
             long quotaBackendBytes,
             Duration requestTimeout,
-            Duration watchProgressNotifyInterval) {
-        /** Upper bound of {@code maxRequestBytes}: a command has to fit into one peer message. */
-        public static final int LARGEST_REQUEST_BYTES = 127 << 20;
-    }
-
-    /**
-     * Log retention and snapshot transfer rate of a member.
-     *
-     * @param count log entries between two checkpoints of the state file; entries before a checkpoint can be truncated
-     * @param catchUpEntries entries kept after a checkpoint for slow followers
-     * @param bytesPerSecond maximum rate at which a leader sends snapshots, shared by all receivers
-     */
-    public record Snapshots(int count, int catchUpEntries, long bytesPerSecond) {}
-
-    /**
-     * Automatic compaction.
-     *
-     * @param mode whether {@link #retention} or {@link #revisions} applies
-     * @param retention {@code PERIODIC}: how long a revision is kept
-     * @param revisions {@code REVISION}: how many revisions are kept
-     */
-    public record AutoCompaction(Mode mode, Duration retention, long revisions) {
-        /** What decides which revisions are compacted. */
-        public enum Mode {
-            OFF,
-            PERIODIC,
-            REVISION
-        }
-    }
+            Duration watchProgressNotifyInterval) {}
 }

@@ -1,4 +1,4 @@
-/** The immutable configuration of an agent, and the limits that follow from its memory and open files. */
+/** The immutable configuration of an agent, and the limits that follow from its open files. */
 @NullMarked
 @API(status = API.Status.INTERNAL)
 package dev.rollcall.agent.config;

@@ -56,7 +56,7 @@ public final class ClusterDiscovery {
      * @throws StartException if the token is unknown or the cluster has enough other members
      */
     public static AgentConfig complete(AgentConfig config) {
-        AgentConfig.DiscoveryService service = config.cluster().bootstrap().discovery();
+        AgentConfig.DiscoveryService service = config.cluster().discovery();
         if (service == null) {
             return config;
         }

@@ -12,6 +12,7 @@ import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.Upstream;
+import dev.rollcall.agent.etcd.rpc.ApiFixture;
 import dev.rollcall.agent.etcd.rpc.ServerFixture;
 import dev.rollcall.agent.process.RealEtcd;
 import dev.rollcall.registry.fixture.Await;
@@ -34,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the client against a real etcd; skipped if etcd is not installed. */
 class RealEtcdIT {
-    private final ServerFixture fixture = new ServerFixture();
+    private final ApiFixture fixture = new ApiFixture();
     private RealEtcd etcd;
     private Upstream upstream;
     private EtcdKeyValue store;

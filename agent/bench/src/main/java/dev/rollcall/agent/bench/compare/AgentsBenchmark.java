@@ -8,7 +8,9 @@ import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.storage.api.PutResponse;
 import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
+import java.io.File;
 import java.io.IOException;
+import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -19,8 +21,8 @@ import java.util.stream.Collectors;
 
 /**
  * Measures a cluster with many client agents: time until all agents list all instances, processor time and memory of
- * the voters, and propagation time of a change. The agents run in one process, the class {@code AgentFleet} of the
- * program.
+ * the voters, and propagation time of a change. The agents run in one process, the class {@code AgentFleet} of
+ * {@code agent/fleet}.
  */
 public final class AgentsBenchmark implements AutoCloseable {
     private static final int WARM_UP = 20;
@@ -109,7 +111,7 @@ public final class AgentsBenchmark implements AutoCloseable {
                 "-XX:+UseParallelGC",
                 "-XX:MaxRAMPercentage=50",
                 "-cp",
-                System.getProperty("java.class.path"),
+                System.getProperty("java.class.path") + File.pathSeparator + fleetJar(),
                 "dev.rollcall.agent.AgentFleet",
                 Integer.toString(agents),
                 join,
@@ -159,5 +161,19 @@ public final class AgentsBenchmark implements AutoCloseable {
     public void close() {
         voters.close();
         client.close();
+    }
+
+    /** The build puts it beside the jar of this class. */
+    private static Path fleetJar() {
+        try {
+            return Path.of(AgentsBenchmark.class
+                            .getProtectionDomain()
+                            .getCodeSource()
+                            .getLocation()
+                            .toURI())
+                    .resolveSibling("rollcall-fleet.jar");
+        } catch (URISyntaxException e) {
+            throw new IllegalStateException(e);
+        }
     }
 }

@@ -3,6 +3,7 @@ package dev.rollcall.agent.config.flags;
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.WatchedFile;
 import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.net.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,23 +23,24 @@ final class AuthFlags {
 
     static AgentConfig.Auth read(Settings settings, List<String> warnings) throws ConfigException {
         return new AgentConfig.Auth(
-                Values.read(
-                                settings.get(Flag.AUTH_TOKEN),
-                                Optional.<AgentConfig.Jwt>empty(),
-                                text -> jwt(text, settings))
-                        .orElse(null),
-                Values.read(
-                        settings.get(Flag.AUTH_TOKEN_TTL),
-                        AgentConfig.Auth.DEFAULT.tokenTtl(),
-                        text -> Duration.ofSeconds(Values.number(text, 1, Integer.MAX_VALUE))),
-                Values.read(settings.get(Flag.BCRYPT_COST), AgentConfig.Auth.DEFAULT.bcryptCost(), text ->
-                        (int) Values.number(text, 4, 31)),
+                new MemberConfig.Auth(
+                        Values.read(
+                                        settings.get(Flag.AUTH_TOKEN),
+                                        Optional.<MemberConfig.Jwt>empty(),
+                                        text -> jwt(text, settings))
+                                .orElse(null),
+                        Values.read(
+                                settings.get(Flag.AUTH_TOKEN_TTL),
+                                MemberConfig.Auth.DEFAULT.tokenTtl(),
+                                text -> Duration.ofSeconds(Values.number(text, 1, Integer.MAX_VALUE))),
+                        Values.read(settings.get(Flag.BCRYPT_COST), MemberConfig.Auth.DEFAULT.bcryptCost(), text ->
+                                (int) Values.number(text, 4, 31))),
                 credentials(settings, Flag.AGENT_USER, Flag.AGENT_PASSWORD_FILE, warnings),
                 credentials(settings, Flag.READ_USER, Flag.READ_PASSWORD_FILE, warnings));
     }
 
     /** Parses {@code simple} or {@code jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256,ttl=10m}. */
-    private static Optional<AgentConfig.Jwt> jwt(String text, Settings settings) throws ConfigException {
+    private static Optional<MemberConfig.Jwt> jwt(String text, Settings settings) throws ConfigException {
         List<String> parts = Values.list(text);
         if (Values.word(parts.isEmpty() ? "" : parts.get(0), "simple", "jwt").equals("simple")) {
             return Optional.empty();
@@ -59,7 +61,7 @@ final class AuthFlags {
             throw new ConfigException("jwt needs sign-method, for example sign-method=RS256");
         }
         String ttl = options.get("ttl");
-        return Optional.of(new AgentConfig.Jwt(
+        return Optional.of(new MemberConfig.Jwt(
                 method,
                 key(options.get("pub-key"), settings),
                 key(options.get("priv-key"), settings),

@@ -4,6 +4,7 @@ import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfiguredRole;
+import dev.rollcall.agent.member.api.MemberConfig;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -82,7 +83,7 @@ final class ClusterFlags {
     }
 
     /** Parses the flags of a new cluster, whatever the data directory contains. */
-    static AgentConfig.Bootstrap readNew(Settings settings, String name) throws ConfigException {
+    static MemberConfig.Bootstrap readNew(Settings settings, String name) throws ConfigException {
         return new ClusterFlags(settings, name, List.of()).cluster(true).bootstrap();
     }
 
@@ -144,16 +145,16 @@ final class ClusterFlags {
         return new AgentConfig.Cluster(
                 join,
                 listen,
-                new AgentConfig.Bootstrap(
+                new MemberConfig.Bootstrap(
                         advertise,
                         Collections.unmodifiableMap(members),
                         existing,
                         token,
-                        discovery,
                         Values.read(settings.get(Flag.FORCE_NEW_CLUSTER), false, Values::bool)),
+                discovery,
                 Values.read(settings.get(Flag.STRICT_RECONFIG_CHECK), true, Values::bool),
                 voters(),
-                new AgentConfig.Timing(heartbeatMs, electionMs));
+                new MemberConfig.Timing(heartbeatMs, electionMs));
     }
 
     /** Whether the operator decides which members the cluster has. */
@@ -161,7 +162,7 @@ final class ClusterFlags {
         return settings.has(Flag.INITIAL_CLUSTER) || settings.has(Flag.DISCOVERY_ENDPOINTS);
     }
 
-    private AgentConfig.Voters voters() throws ConfigException {
+    private MemberConfig.Voters voters() throws ConfigException {
         int count = Values.read(settings.get(Flag.VOTERS), isGiven() ? 0 : 3, text -> {
             int voters = (int) Values.number(text, 0, MAX_VOTERS);
             if (voters != 0 && voters % 2 == 0) {
@@ -177,7 +178,7 @@ final class ClusterFlags {
             }
             return time;
         });
-        return new AgentConfig.Voters(count, replaceDeadAfter);
+        return new MemberConfig.Voters(count, replaceDeadAfter);
     }
 
     private int milliseconds(Flag flag, int defaultValue, int min) throws ConfigException {

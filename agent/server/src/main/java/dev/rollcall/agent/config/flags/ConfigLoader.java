@@ -4,12 +4,13 @@ import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.AgentConfig.AutoCompaction;
 import dev.rollcall.agent.config.ConfiguredRole;
 import dev.rollcall.agent.config.HostName;
 import dev.rollcall.agent.config.LogFormat;
 import dev.rollcall.agent.config.LogLevel;
 import dev.rollcall.agent.config.UnixSocketUrl;
+import dev.rollcall.agent.member.api.MemberConfig;
+import dev.rollcall.agent.member.api.MemberConfig.AutoCompaction;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.net.text.TextFile;
 import dev.rollcall.registry.model.ServiceDefinition;
@@ -136,8 +137,8 @@ public final class ConfigLoader {
         return withReturn;
     }
 
-    private AgentConfig.Snapshots snapshots() throws ConfigException {
-        return new AgentConfig.Snapshots(
+    private MemberConfig.Snapshots snapshots() throws ConfigException {
+        return new MemberConfig.Snapshots(
                 number(Flag.SNAPSHOT_COUNT, 10_000, 1, 1_000_000_000),
                 number(Flag.SNAPSHOT_CATCHUP_ENTRIES, 10_000, 0, 1_000_000_000),
                 Values.read(
@@ -312,7 +313,7 @@ public final class ConfigLoader {
         Settings.Setting given = settings.get(Flag.MAX_REQUEST_BYTES);
         int requested = number(Flag.MAX_REQUEST_BYTES, 1_572_864, 1, 1 << 30);
         long heap = role != ConfiguredRole.CLIENT ? HeapShares.ofThisProcess().requestBytes() : Long.MAX_VALUE;
-        int largest = (int) Math.min(heap, AgentConfig.Limits.LARGEST_REQUEST_BYTES);
+        int largest = (int) Math.min(heap, MemberConfig.LARGEST_REQUEST_BYTES);
         if (given == null || requested <= largest) {
             return requested;
         }

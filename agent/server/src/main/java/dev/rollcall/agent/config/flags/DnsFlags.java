@@ -1,7 +1,7 @@
 package dev.rollcall.agent.config.flags;
 
 import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.dns.DnsConfig;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.registry.dns.DnsZone;
 import dev.rollcall.registry.model.DnsLabel;
@@ -30,7 +30,7 @@ final class DnsFlags {
 
     private DnsFlags() {}
 
-    static AgentConfig.Dns read(Settings settings) throws ConfigException {
+    static DnsConfig read(Settings settings) throws ConfigException {
         List<HostPort> listen = Values.read(settings.get(Flag.DNS_LISTEN), List.of(), DnsFlags::addresses);
         Settings.Setting recursor = settings.get(Flag.DNS_RECURSOR);
         List<HostPort> recursors = Values.read(recursor, List.of(), DnsFlags::recursors);
@@ -39,7 +39,7 @@ final class DnsFlags {
                 throw recursor.wrong(server + " is the --dns-listen address of this agent: use another name server");
             }
         }
-        return new AgentConfig.Dns(
+        return new DnsConfig(
                 listen,
                 Values.read(settings.get(Flag.DNS_DOMAIN), DnsZone.DEFAULT_DOMAIN, DnsFlags::domain),
                 Values.read(settings.get(Flag.DNS_TTL), 0, DnsFlags::ttl),

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.config.flags;
 
 import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.member.api.MemberConfig;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -12,7 +12,7 @@ import java.util.Map;
  * @param name name of the member
  * @param bootstrap the new cluster
  */
-public record RestoreFlags(String name, Path dataDir, AgentConfig.Bootstrap bootstrap) {
+public record RestoreFlags(String name, Path dataDir, MemberConfig.Bootstrap bootstrap) {
     /** Parses the flags with the checks of a first start. */
     public static RestoreFlags read(List<String> flags) throws ConfigException {
         Settings settings = Settings.read(flags, Map.of());

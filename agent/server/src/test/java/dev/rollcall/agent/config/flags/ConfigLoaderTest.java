@@ -9,11 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.AgentConfig.AutoCompaction;
 import dev.rollcall.agent.config.ConfiguredRole;
 import dev.rollcall.agent.config.LogFormat;
 import dev.rollcall.agent.config.LogLevel;
 import dev.rollcall.agent.config.UnixSocketUrl;
+import dev.rollcall.agent.member.api.MemberConfig;
+import dev.rollcall.agent.member.api.MemberConfig.AutoCompaction;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -224,9 +225,9 @@ class ConfigLoaderTest {
                 .auth();
         assertEquals(
                 "Jwt[method=RS256, publicKey=--auth-token a, privateKey=--auth-token b, ttl=PT10M]",
-                String.valueOf(auth.jwt()));
-        assertEquals(Duration.ofSeconds(60), auth.tokenTtl());
-        assertEquals(12, auth.bcryptCost());
+                String.valueOf(auth.clients().jwt()));
+        assertEquals(Duration.ofSeconds(60), auth.clients().tokenTtl());
+        assertEquals(12, auth.clients().bcryptCost());
         assertTrue(refused("--auth-token jwt,pub-key=x", HOST).contains("sign-method=RS256"));
         assertTrue(refused("--auth-token jwt,sign-method=RS256,key=x", HOST).contains("unknown option 'key'"));
         assertTrue(refused("--bcrypt-cost 3", HOST).contains("--bcrypt-cost"));
@@ -321,12 +322,12 @@ class ConfigLoaderTest {
     @Test
     void keepsThreeVotersUnlessClusterIsListed() throws ConfigException {
         assertEquals(
-                new AgentConfig.Voters(3, Duration.ofMinutes(10)),
+                new MemberConfig.Voters(3, Duration.ofMinutes(10)),
                 load("", HOST).cluster().voters());
         String listed = "--name a --initial-cluster a=http://a:1";
         assertEquals(0, load(listed, HOST).cluster().voters().count());
         assertEquals(
-                new AgentConfig.Voters(5, Duration.ofSeconds(90)),
+                new MemberConfig.Voters(5, Duration.ofSeconds(90)),
                 load(listed + " --voters 5 --replace-dead-after 1m30s", HOST)
                         .cluster()
                         .voters());
@@ -471,5 +472,15 @@ class ConfigLoaderTest {
                         .map(HttpUrl::toString)
                         .toList());
         assertEquals(2, config.log().warnings().size());
+    }
+
+    @Test
+    void hostHeaderMayNameTheMachineAndWhatTheFlagsName() throws ConfigException {
+        String[] flags = {"--advertise-client-urls=http://n1.example:2379", "--host-whitelist=side.example"};
+
+        List<String> names =
+                ConfigLoader.load(flags, Map.of("HOSTNAME", "box-7.lan")).hostNames();
+
+        assertTrue(names.containsAll(List.of("box-7.lan", "box-7", "n1.example", "side.example")), names::toString);
     }
 }

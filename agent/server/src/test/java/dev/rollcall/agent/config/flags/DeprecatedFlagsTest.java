@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.registry.model.CheckDefinition;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -87,7 +88,7 @@ class DeprecatedFlagsTest {
 
     @Test
     void reducesRequestLimit() throws ConfigException {
-        int largest = AgentConfig.Limits.LARGEST_REQUEST_BYTES;
+        int largest = MemberConfig.LARGEST_REQUEST_BYTES;
         AgentConfig client = load("--join a:1 --max-request-bytes 1073741824");
         assertEquals(largest, client.limits().maxRequestBytes());
         warning(client, "is reduced to " + largest);

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.dns.DnsConfig;
 import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -41,7 +41,7 @@ class DnsFlagsTest {
         assertEquals(1, read(listen, recursor).recursors().size());
     }
 
-    private static AgentConfig.Dns read(String listen, String recursor) throws ConfigException {
+    private static DnsConfig read(String listen, String recursor) throws ConfigException {
         String[] flags = {"--dns-listen", listen, "--dns-recursor", recursor};
         return ConfigLoader.load(flags, Map.of()).discovery().dns();
     }

@@ -14,7 +14,9 @@ import dev.rollcall.agent.config.flags.ConfigLoader;
 import dev.rollcall.agent.etcd.FakeMember;
 import dev.rollcall.agent.etcd.MemberBackend;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
+import dev.rollcall.agent.etcd.rpc.ApiFixture;
 import dev.rollcall.agent.etcd.rpc.ServerFixture;
+import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.storage.api.Event;
 import io.etcd.jetcd.Auth;
 import io.etcd.jetcd.ByteSequence;
@@ -38,10 +40,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests authentication with jetcd, and with the client of agents. */
 class AuthClientsTest {
-    private final ServerFixture server = new ServerFixture();
+    private final ApiFixture server = new ApiFixture();
     private final FakeMember member = new FakeMember(server.vertx());
     private final MemberBackend backend =
-            new MemberBackend(server.vertx(), member.parts(), EtcdLimits.DEFAULT, AgentConfig.Auth.DEFAULT);
+            new MemberBackend(server.vertx(), member.parts(), EtcdLimits.DEFAULT, MemberConfig.Auth.DEFAULT);
     private String url = "";
 
     /** Alice may read and write key a. */

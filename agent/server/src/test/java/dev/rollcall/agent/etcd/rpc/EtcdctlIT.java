@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the etcd API with etcdctl, which uses grpc-go. Skipped if etcdctl is not installed. */
 class EtcdctlIT {
-    private final ServerFixture server = new ServerFixture();
+    private final ApiFixture server = new ApiFixture();
     private final MemoryBackend backend = new MemoryBackend();
     private String endpoint = "";
 

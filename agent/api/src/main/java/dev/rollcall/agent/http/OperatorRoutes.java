@@ -1,0 +1,134 @@
+package dev.rollcall.agent.http;
+
+import dev.rollcall.agent.base.Version;
+import dev.rollcall.agent.call.Backend;
+import dev.rollcall.agent.http.metrics.MetricsPage;
+import dev.rollcall.agent.metrics.Metrics;
+import io.vertx.core.Handler;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.Router;
+import io.vertx.ext.web.RoutingContext;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.Locale;
+
+/** Routes for operators: health, version, metrics and members. */
+public final class OperatorRoutes {
+    private static final String VERSION = version(Version.ETCD_SERVER, Version.ETCD_CLUSTER, Version.STORAGE);
+
+    private static final DateTimeFormatter HTTP_DATE = DateTimeFormatter.ofPattern(
+                    "EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ENGLISH)
+            .withZone(ZoneOffset.UTC);
+
+    /**
+     * Dependencies of the routes.
+     *
+     * @param hostNames names that the {@code Host} header may have
+     * @param backend provides the member list
+     * @param probe requests the status of other members
+     */
+    public record Parts(
+            List<String> hostNames, HealthSource health, Metrics metrics, Backend backend, StatusProbe probe) {}
+
+    private OperatorRoutes() {}
+
+    /**
+     * Mounts the routes. {@link HostHeaderFilter} is mounted before the routes that access the store, and therefore applies to
+     * all routes mounted later.
+     */
+    public static void mount(Vertx vertx, Router router, Parts parts) {
+        mountAlways(vertx, router, parts.health(), parts.metrics());
+        router.route().handler(HostHeaderFilter.of(parts.hostNames()));
+        MembersRoute members = new MembersRoute(new MemberList(parts.backend(), parts.probe()));
+        router.get("/v1/members").handler(members);
+        router.route("/v1/members").handler(context -> {
+            context.response().putHeader("Allow", "GET");
+            new Problem(405, "use GET").send(context);
+        });
+        router.errorHandler(
+                404,
+                context -> Problem.notFound("unknown path " + context.normalizedPath())
+                        .send(context));
+    }
+
+    /** Returns a handler with only the routes for health probes and metrics. */
+    public static Handler<HttpServerRequest> probes(Vertx vertx, HealthSource health, Metrics metrics) {
+        ThreadLocal<Router> routers = ThreadLocal.withInitial(() -> {
+            Router router = Router.router(vertx);
+            mountAlways(vertx, router, health, metrics);
+            return router;
+        });
+        return request -> routers.get().handle(request);
+    }
+
+    /** Mounts the routes that work without a store and accept any host name, for health probes and metrics. */
+    static void mountAlways(Vertx vertx, Router router, HealthSource health, Metrics metrics) {
+        router.errorHandler(400, OperatorRoutes::malformedUrl);
+        router.route().handler(OperatorRoutes::requireParameters);
+        HealthRoutes.mount(router, health, metrics);
+        router.route("/version").handler(AllowedMethods.only("GET", context -> version(health, context)));
+        MetricsPage page = new MetricsPage(vertx, metrics::page);
+        router.route("/metrics").handler(AllowedMethods.only("GET,HEAD", context -> metrics(page, context)));
+    }
+
+    /** Decodes the parameters first, because an error in lazy decoding would occur in the middle of a handler. */
+    private static void requireParameters(RoutingContext context) {
+        try {
+            context.request().params();
+        } catch (IllegalArgumentException malformed) {
+            malformedUrl(context);
+            return;
+        }
+        context.next();
+    }
+
+    private static void malformedUrl(RoutingContext context) {
+        Problem.badRequest("the URL is malformed: % must be followed by two hexadecimal digits")
+                .send(context);
+    }
+
+    /** Returns the versions. A client agent returns those of its upstream member, which may be any etcd release. */
+    private static void version(HealthSource health, RoutingContext context) {
+        if (health.holdsStore()) {
+            json(context, VERSION);
+            return;
+        }
+        health.memberStatus()
+                .onSuccess(member -> json(
+                        context,
+                        version(
+                                member.server(),
+                                member.server().replaceFirst("(\\d+\\.\\d+).*", "$1.0"),
+                                member.storage())))
+                .onFailure(why -> StoreErrors.problem("cannot get the version of a member", why)
+                        .send(context));
+    }
+
+    private static String version(String server, String cluster, String storage) {
+        JsonObject versions = new JsonObject().put("etcdserver", server).put("etcdcluster", cluster);
+        if (!storage.isEmpty()) {
+            versions.put("storage", storage);
+        }
+        return versions.put("rollcall", Version.ROLLCALL)
+                .put("commit", Version.COMMIT)
+                .encode();
+    }
+
+    private static void metrics(MetricsPage page, RoutingContext context) {
+        page.get()
+                .onSuccess(text -> context.response()
+                        .putHeader("Content-Type", Metrics.CONTENT_TYPE)
+                        // Operators compare the clocks of agents with it.
+                        .putHeader("Date", HTTP_DATE.format(Instant.now()))
+                        .end(text))
+                .onFailure(context::fail);
+    }
+
+    private static void json(RoutingContext context, String body) {
+        context.response().putHeader("Content-Type", "application/json").end(body);
+    }
+}

@@ -1,0 +1,19 @@
+package dev.rollcall.agent.dns;
+
+import dev.rollcall.registry.model.HostPort;
+import java.util.List;
+
+/**
+ * DNS server settings.
+ *
+ * @param listen addresses for UDP and TCP; empty disables both
+ * @param domain suffix of all service names, in lower case and without the final dot
+ * @param ttlSeconds TTL of records
+ * @param recursors name servers that queries for other names are forwarded to; empty refuses such queries
+ */
+public record DnsConfig(List<HostPort> listen, String domain, int ttlSeconds, List<HostPort> recursors) {
+    public DnsConfig {
+        listen = List.copyOf(listen);
+        recursors = List.copyOf(recursors);
+    }
+}

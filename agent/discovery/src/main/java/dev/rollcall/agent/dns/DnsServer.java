@@ -1,0 +1,257 @@
+package dev.rollcall.agent.dns;
+
+import dev.rollcall.agent.metrics.Metrics;
+import dev.rollcall.agent.net.HostAddress;
+import dev.rollcall.registry.dns.DnsQuery;
+import dev.rollcall.registry.dns.DnsResolver;
+import dev.rollcall.registry.dns.DnsZone;
+import dev.rollcall.registry.model.HostPort;
+import dev.rollcall.registry.table.EndpointTable;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.FixedRecvByteBufAllocator;
+import io.netty.channel.epoll.EpollChannelOption;
+import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
+import io.netty.handler.flow.FlowControlHandler;
+import io.netty.handler.timeout.IdleStateHandler;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** DNS server of an agent: its UDP and TCP listeners, and the service behind them and behind {@code /dns-query}. */
+public final class DnsServer {
+    private static final Logger LOG = LoggerFactory.getLogger(DnsServer.class);
+
+    private static final int MAX_CONNECTIONS = 256;
+    /** Maximum memory of a connection: unsent responses and the next query. */
+    private static final int CONNECTION_BYTES = 160 << 10;
+
+    private static final int HEAP_SHARE = 16;
+    private static final int IDLE_SECONDS = 10;
+    /** Longer datagrams are truncated and then rejected as malformed. */
+    private static final int DATAGRAM_BYTES = 1_500;
+
+    private static final int DATAGRAMS_READ_AT_ONCE = 16;
+    private static final int PRIVILEGED_PORTS = 1_024;
+
+    private final DnsConfig config;
+    private final DnsZone zone;
+    private final DnsService service;
+    private final TcpConnections connections;
+    private final @Nullable EventLoopGroup loop;
+    /** Listen addresses, except wildcards. */
+    private final List<String> ownAddresses;
+
+    private final List<Channel> listeners = new ArrayList<>();
+
+    public DnsServer(DnsConfig config, Metrics metrics) {
+        DnsMetrics counts = new DnsMetrics(metrics);
+        boolean idle = config.listen().isEmpty() && config.recursors().isEmpty();
+        this.config = config;
+        this.loop = idle ? null : Sockets.loop();
+        this.zone = new DnsZone(config.domain());
+        Forwarder forwarder = loop == null || config.recursors().isEmpty()
+                ? null
+                : new Forwarder(loop.next(), config.recursors(), Forwarder.ATTEMPT_TIMEOUT_MS, counts);
+        this.service = new DnsService(zone, forwarder, counts);
+        this.connections = new TcpConnections(maxConnections(), counts);
+        counts.gauge(
+                "rollcall_dns_forwards_pending",
+                "DNS queries for other zones that wait for a name server.",
+                () -> forwarder == null ? 0 : forwarder.pending());
+        this.ownAddresses = config.listen().stream()
+                .map(listen -> new InetSocketAddress(listen.host(), listen.port()).getAddress())
+                .filter(address -> address != null && !address.isAnyLocalAddress())
+                .map(InetAddress::getHostAddress)
+                .toList();
+        setHostAddress(null);
+    }
+
+    /** Returns the maximum number of file descriptors. */
+    public static long files(DnsConfig config) {
+        return (config.listen().isEmpty() ? 0 : maxConnections() + 16L)
+                + (config.recursors().isEmpty() ? 0 : Forwarder.MAX_PENDING);
+    }
+
+    private static int maxConnections() {
+        return (int) Math.min(MAX_CONNECTIONS, Runtime.getRuntime().maxMemory() / HEAP_SHARE / CONNECTION_BYTES);
+    }
+
+    /**
+     * Starts to resolve service names from an endpoint table and returns the resolver. Before that, queries for these
+     * names get SERVFAIL.
+     *
+     * @param datacenter queries for another one are answered too, with a warning
+     */
+    public DnsResolver serve(EndpointTable table, String datacenter) {
+        zone.setDatacenterListener(new OtherDatacenters(datacenter));
+        DnsResolver resolver = new DnsResolver(zone, table, config.ttlSeconds());
+        service.serve(resolver);
+        return resolver;
+    }
+
+    /** Returns the route {@code /dns-query}. */
+    public DnsHttpRoute httpRoute() {
+        return new DnsHttpRoute(service);
+    }
+
+    /**
+     * Sets the address of this host, which is used for the name of this name server.
+     *
+     * @param address null while it is unknown
+     */
+    public void setHostAddress(@Nullable String address) {
+        zone.setServerAddresses(
+                ownAddresses.isEmpty()
+                        ? List.of(
+                                address != null
+                                        ? address
+                                        : HostAddress.primary().orElse("127.0.0.1"))
+                        : ownAddresses);
+    }
+
+    /** Opens the listeners. Fails with a message for the operator if an address cannot be used. */
+    public Future<Void> open() {
+        List<Future<Channel>> bound = new ArrayList<>();
+        for (HostPort listen : config.listen()) {
+            bound.add(listen(listen));
+        }
+        return Future.all(bound).mapEmpty();
+    }
+
+    private Future<Channel> listen(HostPort listen) {
+        InetSocketAddress address = new InetSocketAddress(listen.host(), listen.port());
+        if (address.isUnresolved()) {
+            return Future.failedFuture(new IOException("cannot listen for DNS at " + listen
+                    + ": cannot resolve the host name; choose another --dns-listen"));
+        }
+        // Bind TCP first: it always fails if the port is in use, whereas UDP ports can be shared with another process.
+        return bind(tcp(), address)
+                .compose(v -> bind(udp(), address))
+                .onSuccess(v -> {
+                    ownAddresses(address)
+                            .forEach(own -> bind(udp(), own)
+                                    .onFailure(e -> LOG.debug(
+                                            "cannot open a separate UDP socket for {}: {}", own, e.getMessage())));
+                    LOG.info("serving DNS on {} over UDP and TCP (--dns-listen)", listen);
+                })
+                .recover(e -> Future.failedFuture(new IOException(
+                        "cannot listen for DNS at " + listen + ": " + e.getMessage() + "; " + remedy(listen.port()),
+                        e)));
+    }
+
+    private static String remedy(int port) {
+        String another = "choose another --dns-listen";
+        return port >= PRIVILEGED_PORTS
+                ? another
+                : another + ", or allow ports below " + PRIVILEGED_PORTS
+                        + ": CAP_NET_BIND_SERVICE (AmbientCapabilities= in a systemd unit)";
+    }
+
+    /**
+     * Returns the addresses of this host if the listener is a wildcard. With only a wildcard socket, the kernel chooses
+     * the source address of a response, and a client ignores a response from another address than the one it queried. A
+     * separate socket per address avoids that, because the kernel prefers it.
+     */
+    private static List<InetSocketAddress> ownAddresses(InetSocketAddress all) {
+        if (!all.getAddress().isAnyLocalAddress()) {
+            return List.of();
+        }
+        boolean ipv6 = all.getAddress().getAddress().length > 4;
+        try {
+            return NetworkInterface.networkInterfaces()
+                    .flatMap(NetworkInterface::inetAddresses)
+                    .filter(address -> ipv6 || address.getAddress().length == 4)
+                    .limit(16)
+                    .map(address -> new InetSocketAddress(address, all.getPort()))
+                    .toList();
+        } catch (SocketException e) {
+            return List.of();
+        }
+    }
+
+    private interface Binding {
+        io.netty.channel.ChannelFuture to(InetSocketAddress address);
+    }
+
+    private Future<Channel> bind(Binding binding, InetSocketAddress address) {
+        Promise<Channel> bound = Promise.promise();
+        io.netty.channel.ChannelFuture binds = binding.to(address);
+        binds.addListener(done -> {
+            if (done.isSuccess()) {
+                synchronized (listeners) {
+                    listeners.add(binds.channel());
+                }
+                bound.complete(binds.channel());
+            } else {
+                bound.fail(done.cause());
+            }
+        });
+        return bound.future();
+    }
+
+    private Binding udp() {
+        return address -> {
+            InetAddress host = address.getAddress();
+            Bootstrap bootstrap = new Bootstrap()
+                    .group(loop)
+                    .channelFactory(() -> Sockets.datagram(host))
+                    .option(ChannelOption.SO_REUSEADDR, true)
+                    .option(
+                            ChannelOption.RECVBUF_ALLOCATOR,
+                            new FixedRecvByteBufAllocator(
+                                    DATAGRAM_BYTES * (Sockets.isEpoll() ? DATAGRAMS_READ_AT_ONCE : 1)))
+                    .handler(new UdpHandler(service));
+            if (Sockets.isEpoll()) {
+                bootstrap.option(EpollChannelOption.MAX_DATAGRAM_PAYLOAD_SIZE, DATAGRAM_BYTES);
+            }
+            return bootstrap.bind(address);
+        };
+    }
+
+    private Binding tcp() {
+        return address -> new ServerBootstrap()
+                .group(loop)
+                .channelFactory(() -> Sockets.server(address.getAddress()))
+                .option(ChannelOption.SO_REUSEADDR, true)
+                .childOption(ChannelOption.AUTO_READ, false)
+                .childOption(ChannelOption.TCP_NODELAY, true)
+                .childHandler(new ChannelInitializer<>() {
+                    @Override
+                    protected void initChannel(Channel connection) {
+                        connection
+                                .pipeline()
+                                .addLast(new IdleStateHandler(0, 0, IDLE_SECONDS, TimeUnit.SECONDS))
+                                .addLast(new LengthFieldBasedFrameDecoder(DnsQuery.MAX_BYTES + 2, 0, 2, 0, 2))
+                                .addLast(new FlowControlHandler())
+                                .addLast(new TcpHandler(service, connections));
+                    }
+                })
+                .bind(address);
+    }
+
+    /** Closes the listeners and every connection. */
+    public Future<Void> close() {
+        Promise<Void> closed = Promise.promise();
+        if (loop == null) {
+            closed.complete();
+        } else {
+            loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).addListener(done -> closed.complete());
+        }
+        return closed.future();
+    }
+}

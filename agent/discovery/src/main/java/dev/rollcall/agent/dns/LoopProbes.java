@@ -1,0 +1,71 @@
+package dev.rollcall.agent.dns;
+
+import dev.rollcall.registry.dns.DnsQuery;
+import io.netty.channel.EventLoop;
+import io.netty.util.NetUtil;
+import java.net.InetSocketAddress;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Distinguishes a forwarding loop from a slow name server, for the log. A server that has not responded gets a query for
+ * a random name below the same name; only a loop returns that query to this agent. Confined to one event loop.
+ */
+final class LoopProbes {
+    private static final Logger LOG = LoggerFactory.getLogger(LoopProbes.class);
+    /** A server gets at most one probe in this time. */
+    private static final long INTERVAL_SECONDS = 60;
+
+    private static final int MAX_NAME = 254;
+
+    private final EventLoop loop;
+    private final Random random;
+    private final int timeoutMs;
+    private final Map<InetSocketAddress, String> sent = new HashMap<>();
+    /** Servers repeat a query that fails. */
+    private String lastLogged = "";
+
+    LoopProbes(EventLoop loop, Random random, int timeoutMs) {
+        this.loop = loop;
+        this.random = random;
+        this.timeoutMs = timeoutMs;
+    }
+
+    /** Probes a server that has not responded to a query. */
+    void send(InetSocketAddress server, DnsQuery query) {
+        String name = HexFormat.of().toHexDigits(random.nextLong()) + "."
+                + query.name().replaceFirst("^\\.$", "");
+        if (name.length() > MAX_NAME || name.contains("\\") || sent.putIfAbsent(server, name) != null) {
+            return;
+        }
+        var unused = loop.schedule(() -> sent.remove(server), INTERVAL_SECONDS, TimeUnit.SECONDS);
+        ForwardedQuery.Route once = new ForwardedQuery.Route(List.of(server), 1, timeoutMs);
+        new ForwardedQuery(loop, once, query.withName(name), random.nextInt(1 << 16), silent -> {}, response -> {})
+                .tryNext();
+    }
+
+    /** Whether a query is a probe of this agent. If so, logs the loop. */
+    boolean returned(DnsQuery query) {
+        if (query.name().equals(lastLogged)) {
+            return true;
+        }
+        for (Map.Entry<InetSocketAddress, String> probe : sent.entrySet()) {
+            if (probe.getValue().equals(query.name())) {
+                lastLogged = query.name();
+                LOG.warn(
+                        "DNS forwarding loop: the name server {} sends queries for {} back to this agent; remove it from"
+                                + " --dns-recursor, or let it forward only the names of --dns-domain",
+                        NetUtil.toSocketAddressString(probe.getKey()),
+                        query.name().replaceFirst("^\\w+\\.(?=.)|^\\w+", ""));
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,183 @@
+package dev.rollcall.agent.keyvalue;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.client.EtcdSource;
+import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.client.RangeScan;
+import dev.rollcall.agent.store.StoreIds;
+import dev.rollcall.net.store.HistoryLostException;
+import dev.rollcall.net.store.KeySource;
+import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValueException;
+import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.Event;
+import dev.rollcall.storage.api.LeaseTimeToLiveRequest;
+import dev.rollcall.storage.api.LeaseTimeToLiveResponse;
+import dev.rollcall.storage.api.RangeRequest;
+import dev.rollcall.storage.api.RangeResponse;
+import dev.rollcall.storage.api.TxnResponse;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Implements the registry's {@link KeyValue} port with an etcd client, of the local member or of an upstream. */
+public final class EtcdKeyValue implements KeyValue {
+    private static final int INTERNAL = 13;
+
+    private final EtcdClient client;
+    private final Supplier<Future<Long>> dataAgeMs;
+
+    /** Creates a store that does not know the age of its data, so that {@link #listStale} always fails. */
+    public EtcdKeyValue(EtcdClient client) {
+        this(client, () -> Future.failedFuture("the age of the data is unknown"));
+    }
+
+    /**
+     * Creates a store.
+     *
+     * @param dataAgeMs returns how long ago the serving member was last known to have all acknowledged writes; fails if that
+     *     is unknown
+     */
+    public EtcdKeyValue(EtcdClient client, Supplier<Future<Long>> dataAgeMs) {
+        this.client = client;
+        this.dataAgeMs = dataAgeMs;
+    }
+
+    @Override
+    public Future<Listing> list(String prefix) {
+        return translated(client.list(prefix).map(KeyValueMessages::listing));
+    }
+
+    /** Gets the age first, because data read later cannot be older. */
+    @Override
+    public Future<StaleListing> listStale(String prefix) {
+        return translated(dataAgeMs
+                .get()
+                .compose(ageMs -> client.listSerializable(prefix)
+                        .map(listing -> new StaleListing(KeyValueMessages.listing(listing), ageMs))));
+    }
+
+    @Override
+    public Future<Scan> scan(String prefix, boolean stale, Consumer<List<Pair>> pages) {
+        Future<Long> age = stale ? dataAgeMs.get() : Future.succeededFuture(0L);
+        return translated(age.compose(ageMs -> new RangeScan(client, true)
+                .all(withPrefix(prefix), stale, page -> pages.accept(KeyValueMessages.pairs(page)))
+                .map(revision -> new Scan(revision, ageMs))));
+    }
+
+    /** A response that is too large counts as compacted, because only a new list gets past it. */
+    @Override
+    public Future<Sample> sample(Range range, long minModRevision) {
+        RangeRequest request = StoreIds.ask(KeyValueMessages.range(range).toBuilder())
+                .setMinModRevision(minModRevision)
+                .build();
+        return translated(client.call(EtcdMethod.RANGE, request, RangeResponse.parser())
+                .map(KeyValueMessages::sample)
+                .recover(cause ->
+                        Future.failedFuture(RangeScan.isTooLarge(cause) ? EtcdError.COMPACTED.exception() : cause)));
+    }
+
+    @Override
+    public Future<Page> range(Range range) {
+        return translated(
+                new RangeScan(client, true).page(KeyValueMessages.range(range)).map(KeyValueMessages::page));
+    }
+
+    @Override
+    public Future<TxnResult> txn(List<Compare> compares, List<Op> success, List<Op> failure) {
+        return translated(
+                client.call(EtcdMethod.TXN, KeyValueMessages.txn(compares, success, failure), TxnResponse.parser())
+                        .map(KeyValueMessages::result));
+    }
+
+    @Override
+    public Future<Grant> grant(long ttlSeconds) {
+        return translated(client.grant(ttlSeconds).map(granted -> new Grant(granted.getID(), granted.getTTL())));
+    }
+
+    @Override
+    public Future<Long> renew(long leaseId) {
+        return translated(client.renew(leaseId));
+    }
+
+    /** etcd returns a TTL of -1 for an unknown lease. */
+    @Override
+    public Future<Boolean> leaseExists(long leaseId) {
+        LeaseTimeToLiveRequest request =
+                LeaseTimeToLiveRequest.newBuilder().setID(leaseId).build();
+        return translated(client.call(EtcdMethod.LEASE_TIME_TO_LIVE, request, LeaseTimeToLiveResponse.parser())
+                .map(lease -> lease.getTTL() >= 0));
+    }
+
+    @Override
+    public Future<Void> revoke(long leaseId) {
+        return translated(client.revoke(leaseId)
+                .<Void>mapEmpty()
+                .recover(cause ->
+                        cause instanceof EtcdException error && error.code() == EtcdError.LEASE_NOT_FOUND.code()
+                                ? Future.succeededFuture()
+                                : Future.failedFuture(cause)));
+    }
+
+    @Override
+    public Watch watch(String prefix, long fromRevision, WatchHandler handler) {
+        KeySource.Watch watch = new EtcdSource(client, withPrefix(prefix)).watch(fromRevision, new Translator(handler));
+        return new Watch() {
+            @Override
+            public Future<Void> opened() {
+                return Future.fromCompletionStage(watch.opened());
+            }
+
+            @Override
+            public void close() {
+                watch.close();
+            }
+
+            @Override
+            public void abort() {
+                watch.abort();
+            }
+        };
+    }
+
+    private static KeyRange withPrefix(String prefix) {
+        return KeyRange.prefix(ByteString.copyFromUtf8(prefix));
+    }
+
+    private static <T> Future<T> translated(Future<T> result) {
+        return result.recover(cause -> Future.failedFuture(translate(cause)));
+    }
+
+    private static Throwable translate(Throwable cause) {
+        if (cause instanceof EtcdException error) {
+            return new KeyValueException(error.code(), error.text(), error);
+        }
+        if (cause instanceof InvalidProtocolBufferException) {
+            String text = "invalid response: " + cause.getMessage();
+            return new KeyValueException(INTERNAL, text, new EtcdException(INTERNAL, text));
+        }
+        return cause;
+    }
+
+    private record Translator(WatchHandler handler) implements KeySource.Handler<Event> {
+        @Override
+        public void changes(long revision, List<Event> events) {
+            handler.changes(
+                    revision, events.stream().map(KeyValueMessages::change).toList());
+        }
+
+        @Override
+        public void closed(Throwable cause) {
+            if (cause instanceof HistoryLostException lost) {
+                handler.compacted(lost.compactRevision());
+            } else {
+                handler.closed(translate(cause));
+            }
+        }
+    }
+}

@@ -1,0 +1,54 @@
+package dev.rollcall.agent.http.consul.kv.query;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.etcd.rpc.ApiFixture;
+import dev.rollcall.agent.etcd.rpc.MemoryBackend;
+import dev.rollcall.agent.etcd.rpc.ServerFixture;
+import dev.rollcall.agent.http.consul.common.BlockingQueryLimit;
+import dev.rollcall.storage.api.EtcdError;
+import io.vertx.core.Future;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** The backend has no store id, like etcd. */
+class BlockingQueriesTest {
+    private final ApiFixture server = new ApiFixture();
+    private final MemoryBackend backend = new MemoryBackend();
+    private final BlockingQueries queries = new BlockingQueries(server.vertx(), new BlockingQueryLimit(10));
+
+    @AfterEach
+    void close() {
+        server.close();
+    }
+
+    @Test
+    void queriesShareOneStreamAndEndIfTheStoreMayBeAnother() {
+        Future<Boolean> a = await("a", 1);
+        Future<Boolean> b = await("b", 1);
+        server.until("both watches are verified", () -> backend.executions(EtcdMethod.RANGE) == 2);
+        ServerFixture.await(new EtcdClient(server.vertx(), backend).put("a", "v"));
+        assertTrue(ServerFixture.await(a));
+        assertFalse(b.isComplete());
+        assertEquals(1, backend.executions(EtcdMethod.WATCH));
+        backend.endStreams(EtcdError.NO_LEADER.exception());
+        assertTrue(ServerFixture.await(b));
+    }
+
+    @Test
+    void queryWithIndexOfAnotherStoreEndsAtOnce() {
+        assertTrue(ServerFixture.await(await("a", 99)));
+    }
+
+    private Future<Boolean> await(String key, long index) {
+        return queries.await(backend, List.of(KeyRange.key(ByteString.copyFromUtf8(key))), index, 600_000)
+                .changed();
+    }
+}

@@ -1,0 +1,351 @@
+package dev.rollcall.agent.etcd;
+
+import dev.rollcall.agent.base.Failures;
+import dev.rollcall.agent.base.Requests;
+import dev.rollcall.agent.call.Backend;
+import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.call.StreamCall;
+import dev.rollcall.agent.call.StreamSink;
+import dev.rollcall.agent.etcd.auth.AuthService;
+import dev.rollcall.agent.etcd.auth.Authentication;
+import dev.rollcall.agent.etcd.cluster.ClusterService;
+import dev.rollcall.agent.etcd.common.Access;
+import dev.rollcall.agent.etcd.common.EtcdLimits;
+import dev.rollcall.agent.etcd.common.LeaderMonitor;
+import dev.rollcall.agent.etcd.common.MemberComponents;
+import dev.rollcall.agent.etcd.common.OpenStreams;
+import dev.rollcall.agent.etcd.common.Quota;
+import dev.rollcall.agent.etcd.common.ReadWorkers;
+import dev.rollcall.agent.etcd.common.ResponseHeaders;
+import dev.rollcall.agent.etcd.common.ServedStream;
+import dev.rollcall.agent.etcd.common.Writes;
+import dev.rollcall.agent.etcd.kv.KvService;
+import dev.rollcall.agent.etcd.kv.RangeStream;
+import dev.rollcall.agent.etcd.lease.LeaseService;
+import dev.rollcall.agent.etcd.maintenance.MaintenanceService;
+import dev.rollcall.agent.etcd.watch.WatchHub;
+import dev.rollcall.agent.etcd.watch.WatchStream;
+import dev.rollcall.agent.member.api.MemberConfig;
+import dev.rollcall.storage.api.DowngradeRequest;
+import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.HashKVRequest;
+import dev.rollcall.storage.api.LeaseGrantRequest;
+import dev.rollcall.storage.api.LeaseTimeToLiveRequest;
+import dev.rollcall.storage.api.MemberAddRequest;
+import dev.rollcall.storage.api.MemberListRequest;
+import dev.rollcall.storage.api.MemberPromoteRequest;
+import dev.rollcall.storage.api.MemberRemoveRequest;
+import dev.rollcall.storage.api.MemberUpdateRequest;
+import dev.rollcall.storage.api.MoveLeaderRequest;
+import dev.rollcall.storage.api.RangeRequest;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+
+/**
+ * Serves etcd v3 calls on a member that holds the store. Any member accepts any call; requests that need the leader are
+ * forwarded behind the member's interfaces.
+ *
+ * <p>Each event loop has its own watchers, so that threads share no watch state. A stream stays on the event loop that
+ * opened it.
+ */
+public final class MemberBackend implements Backend, AutoCloseable {
+    /** Equal to the number of connections to the state file that read values. */
+    private static final int READ_THREADS = 4;
+    /** Limit of running and queued hashes of the whole store. They run one at a time. */
+    private static final int HASHES_MAX = 100;
+
+    private static final long HASH_WAIT_MS = 60_000;
+
+    private record EventLoopState(
+            Context context, WatchHub watches, LeaderMonitor leaderLoss, Set<ServedStream> streams) {
+        /** Ends all streams with an error after which clients open them again. Any thread. */
+        void endStreams() {
+            try {
+                context.runOnContext(
+                        nothing -> List.copyOf(streams).forEach(stream -> stream.end(EtcdError.STOPPED.exception())));
+            } catch (RejectedExecutionException terminated) {
+                // The connections of the streams have ended with their event loop.
+            }
+        }
+    }
+
+    private final Vertx vertx;
+    private final MemberComponents parts;
+    private final EtcdLimits limits;
+    private final ResponseHeaders headers;
+    private final KvService kv;
+    private final LeaseService leases;
+    private final ClusterService cluster;
+    private final MaintenanceService maintenance;
+    private final Authentication authentication;
+    private final Access access;
+    private final AuthService auth;
+    private final Map<Thread, EventLoopState> loops = new ConcurrentHashMap<>();
+    private final OpenStreams openStreams;
+    private final ReadWorkers readWorkers;
+    private final ReadWorkers hashWorkers;
+    private final Runnable unsubscribe;
+    private volatile boolean closed;
+
+    public MemberBackend(Vertx vertx, MemberComponents parts, EtcdLimits limits, MemberConfig.Auth authOptions) {
+        this.vertx = vertx;
+        this.parts = parts;
+        this.limits = limits;
+        this.headers = new ResponseHeaders(parts.info());
+        this.openStreams = new OpenStreams(limits.streamBytes());
+        this.readWorkers = new ReadWorkers(
+                vertx,
+                "reads",
+                READ_THREADS,
+                limits.pendingReads(),
+                limits.requestTimeoutMs(),
+                limits.readResponseBytes());
+        this.hashWorkers = new ReadWorkers(vertx, "hashes", 1, HASHES_MAX, HASH_WAIT_MS, 0);
+        this.authentication = new Authentication(vertx, parts, authOptions, limits, this::authChanged);
+        this.access = authentication.access();
+        Writes writes = new Writes(parts, access, headers, limits);
+        Quota quota = new Quota(parts.info(), parts.store(), parts.proposer());
+        this.kv = new KvService(vertx, parts, access, writes, quota, readWorkers, headers, limits);
+        this.leases = new LeaseService(parts, access, writes, quota, readWorkers, headers, limits);
+        this.cluster = new ClusterService(parts, writes, headers, limits);
+        this.maintenance = new MaintenanceService(vertx, parts, access, writes, hashWorkers, headers, limits);
+        this.auth = authentication.service(writes, headers);
+        this.unsubscribe = parts.committedLog().onPublished(this::published);
+    }
+
+    /** Runs on the apply thread. */
+    private void published() {
+        loops.values().forEach(loop -> loop.watches().wake());
+    }
+
+    /** Runs on the apply thread. */
+    private void authChanged() {
+        loops.values().forEach(loop -> loop.watches().authChanged());
+    }
+
+    @Override
+    public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
+        Future<byte[]> response;
+        try {
+            checkServing(context);
+            response = authentication.isBehind(context)
+                    ? catchUp(context).compose(now -> call(method, request, context))
+                    : call(method, request, context);
+        } catch (RuntimeException e) {
+            return Future.failedFuture(Failures.asEtcd(e));
+        }
+        return response.recover(failure -> Future.failedFuture(Failures.asEtcd(failure)));
+    }
+
+    private Future<Void> catchUp(CallContext context) {
+        return parts.readIndex().await(limits.timeoutMs(context.timeoutMs()));
+    }
+
+    /** Checks calls that require a role or a login, and no permission for keys. Source: etcd, {@code v3rpc/maintenance.go}. */
+    private void checkAccess(EtcdMethod method, CallContext context) {
+        switch (method) {
+            case COMPACT,
+                    MEMBER_ADD,
+                    MEMBER_REMOVE,
+                    MEMBER_UPDATE,
+                    MEMBER_PROMOTE,
+                    MOVE_LEADER,
+                    DEFRAGMENT,
+                    HASH,
+                    HASH_KV,
+                    DOWNGRADE,
+                    SNAPSHOT -> access.requireRoot(context);
+            case STATUS, MEMBER_LIST -> access.requireUser(context);
+            default -> {
+                // The services check calls that depend on keys.
+            }
+        }
+    }
+
+    private void checkServing(CallContext context) {
+        if (closed || parts.store().members().wasRemoved(parts.info().memberId())) {
+            throw EtcdError.STOPPED.exception();
+        }
+        if (context.requireLeader() && parts.info().soft().leader() == 0) {
+            throw EtcdError.NO_LEADER.exception();
+        }
+    }
+
+    private Future<byte[]> call(EtcdMethod method, byte[] body, CallContext context) {
+        checkAccess(method, context);
+        if (method == EtcdMethod.STATUS) {
+            return maintenance.status();
+        }
+        if (method == EtcdMethod.RANGE) {
+            RangeRequest range = Requests.parse(RangeRequest.parser(), body);
+            if (!range.getSerializable()) {
+                checkNotLearner();
+            }
+            return kv.range(range, context);
+        }
+        checkNotLearner();
+        return switch (method) {
+            case PUT -> kv.put(body, context);
+            case DELETE_RANGE -> kv.deleteRange(body, context);
+            case TXN -> kv.txn(body, context);
+            case COMPACT -> kv.compact(body, context);
+            case LEASE_GRANT -> leases.grant(Requests.parse(LeaseGrantRequest.parser(), body), context);
+            case LEASE_REVOKE -> leases.revoke(body, context);
+            case LEASE_TIME_TO_LIVE ->
+                leases.timeToLive(Requests.parse(LeaseTimeToLiveRequest.parser(), body), context);
+            case LEASE_LEASES -> leases.leases(context);
+            case MEMBER_ADD -> cluster.add(Requests.parse(MemberAddRequest.parser(), body), context);
+            case MEMBER_REMOVE -> cluster.remove(Requests.parse(MemberRemoveRequest.parser(), body), context);
+            case MEMBER_UPDATE -> cluster.update(Requests.parse(MemberUpdateRequest.parser(), body), context);
+            case MEMBER_PROMOTE -> cluster.promote(Requests.parse(MemberPromoteRequest.parser(), body), context);
+            case MEMBER_LIST -> cluster.list(Requests.parse(MemberListRequest.parser(), body), context);
+            case MOVE_LEADER -> maintenance.moveLeader(Requests.parse(MoveLeaderRequest.parser(), body), context);
+            case ALARM -> maintenance.alarm(body, context);
+            case DEFRAGMENT -> maintenance.defragment();
+            case HASH -> maintenance.hash();
+            case DOWNGRADE -> maintenance.downgrade(Requests.parse(DowngradeRequest.parser(), body));
+            case HASH_KV -> maintenance.hashKv(Requests.parse(HashKVRequest.parser(), body));
+            case RANGE_STREAM, WATCH, LEASE_KEEP_ALIVE, SNAPSHOT ->
+                throw new IllegalArgumentException(method + " is not a unary call");
+            default -> auth.call(method, body, context);
+        };
+    }
+
+    private void checkNotLearner() {
+        if (maintenance.isLearner()) {
+            throw EtcdError.NOT_SUPPORTED_FOR_LEARNER.exception();
+        }
+    }
+
+    @Override
+    public StreamCall open(EtcdMethod method, CallContext context, StreamSink sink) {
+        return open(method, context, sink, authentication.isBehind(context));
+    }
+
+    /** @param behind whether to catch up first, at most once: a client can send a token of any index */
+    private StreamCall open(EtcdMethod method, CallContext context, StreamSink sink, boolean behind) {
+        try {
+            checkServing(context);
+            if (method != EtcdMethod.SNAPSHOT) {
+                checkNotLearner();
+            }
+            if (behind) {
+                return new QueuedStream(openStreams, sink, catchUp(context), () -> open(method, context, sink, false));
+            }
+            checkAccess(method, context);
+        } catch (EtcdException e) {
+            return refuse(sink, e);
+        }
+        return serve(method, context, sink);
+    }
+
+    private StreamCall serve(EtcdMethod method, CallContext context, StreamSink sink) {
+        EventLoopState loop = loop();
+        ServedStream stream = switch (method) {
+            case WATCH ->
+                new WatchStream(
+                        vertx, loop.watches(), headers, parts.readIndex(), limits, openStreams, access, context, sink);
+            case RANGE_STREAM ->
+                new RangeStream(vertx.getOrCreateContext(), parts, access, readWorkers, headers, limits, context, sink);
+            case LEASE_KEEP_ALIVE -> leases.keepAlive(openStreams, context, sink);
+            case SNAPSHOT -> maintenance.snapshot(sink);
+            default -> throw new IllegalArgumentException(method + " is not a stream");
+        };
+        if (context.requireLeader()) {
+            loop.leaderLoss().add(stream);
+        }
+        stream.trackIn(loop.streams());
+        if (closed) { // since the check of the caller, when the state of this event loop may not have existed
+            loop.endStreams();
+        }
+        return stream;
+    }
+
+    /** Ends the stream with an error, after the caller has received the returned object. */
+    private StreamCall refuse(StreamSink sink, EtcdException error) {
+        RefusedStream stream = new RefusedStream(sink);
+        vertx.getOrCreateContext().runOnContext(nothing -> stream.end(error));
+        return stream;
+    }
+
+    private static final class RefusedStream extends ServedStream {
+
+        RefusedStream(StreamSink sink) {
+            super(sink);
+        }
+
+        @Override
+        public void message(byte[] message) {
+            // The error is already scheduled.
+        }
+
+        @Override
+        public void halfClose() {
+            // The error is already scheduled.
+        }
+    }
+
+    /** State of the current event loop. The key is the thread, because one event loop has many contexts. */
+    private EventLoopState loop() {
+        if (!Context.isOnEventLoopThread()) {
+            throw new IllegalStateException("a stream must be opened on an event loop");
+        }
+        Context context = vertx.getOrCreateContext();
+        return loops.computeIfAbsent(
+                Thread.currentThread(),
+                thread -> new EventLoopState(
+                        context,
+                        new WatchHub(
+                                vertx,
+                                context,
+                                () -> parts.store().kv(),
+                                readWorkers,
+                                limits.watch().stepRevisions()),
+                        new LeaderMonitor(vertx, parts.info(), limits.leaderlessMs()),
+                        new HashSet<>()));
+    }
+
+    /** Open streams and their memory. */
+    public OpenStreams openStreams() {
+        return openStreams;
+    }
+
+    /** Authentication of clients. */
+    public Authentication authentication() {
+        return authentication;
+    }
+
+    /** Number of unsynced watchers. */
+    public int slowWatchers() {
+        return loops.values().stream()
+                .mapToInt(loop -> loop.watches().unsyncedCount())
+                .sum();
+    }
+
+    /** Number of running and queued heavy reads. */
+    public int heavyReads() {
+        return readWorkers.pending() + hashWorkers.pending();
+    }
+
+    /** Memory held by the responses of heavy reads. */
+    public long heavyReadBytes() {
+        return readWorkers.responseBytes();
+    }
+
+    /** Refuses further calls and ends all streams. Any thread; may be called again. */
+    @Override
+    public void close() {
+        closed = true;
+        unsubscribe.run();
+        loops.values().forEach(EventLoopState::endStreams);
+    }
+}

@@ -1,0 +1,98 @@
+package dev.rollcall.agent.etcd.auth;
+
+import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.etcd.common.Access;
+import dev.rollcall.agent.etcd.common.EtcdLimits;
+import dev.rollcall.agent.etcd.common.MemberComponents;
+import dev.rollcall.agent.etcd.common.ReadWorkers;
+import dev.rollcall.agent.etcd.common.ResponseHeaders;
+import dev.rollcall.agent.etcd.common.Writes;
+import dev.rollcall.agent.member.api.MemberConfig;
+import dev.rollcall.storage.auth.AuthListener;
+import dev.rollcall.storage.auth.AuthTable;
+import dev.rollcall.storage.auth.TokenGrant;
+import io.vertx.core.Vertx;
+
+/** Authentication of the clients of a member. */
+public final class Authentication {
+    /** Limit of running and queued password checks; more are refused. */
+    static final int PASSWORD_CHECKS_MAX = 1_000;
+
+    private final Vertx vertx;
+    private final MemberComponents parts;
+    private final EtcdLimits limits;
+    private final ReadWorkers workers;
+    private final Passwords passwords;
+    private final SimpleTokens simpleTokens;
+    private final Tokens tokens;
+    private final Access access;
+
+    /**
+     * @param options settings of the operator
+     * @param changed called on the apply thread when users, roles or permissions have changed
+     */
+    public Authentication(
+            Vertx vertx, MemberComponents parts, MemberConfig.Auth options, EtcdLimits limits, Runnable changed) {
+        this.vertx = vertx;
+        this.parts = parts;
+        this.limits = limits;
+        AuthTable table = parts.store().auth();
+        int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+        this.workers = new ReadWorkers(vertx, "passwords", threads, PASSWORD_CHECKS_MAX, limits.requestTimeoutMs(), 0);
+        this.passwords = new Passwords(workers, options.bcryptCost());
+        this.simpleTokens = new SimpleTokens(options.tokenTtl(), System::nanoTime, parts, limits);
+        MemberConfig.Jwt jwt = options.jwt();
+        this.tokens = jwt == null
+                ? simpleTokens
+                : new JwtTokens(jwt, () -> table.state().revision());
+        this.access = new Access(parts.store(), tokens);
+        table.listen(new AuthListener() {
+            @Override
+            public void loggedIn(TokenGrant grant, long index) {
+                simpleTokens.loggedIn(grant, index);
+            }
+
+            @Override
+            public void loggedOut(String user) {
+                simpleTokens.loggedOut(user);
+            }
+
+            @Override
+            public void replaced() {
+                simpleTokens.replaced();
+            }
+
+            @Override
+            public void changed() {
+                simpleTokens.changed();
+                changed.run();
+            }
+        });
+    }
+
+    /** Checks the permissions of clients. */
+    public Access access() {
+        return access;
+    }
+
+    /** The Auth service. */
+    public AuthService service(Writes writes, ResponseHeaders headers) {
+        return new AuthService(vertx, parts, access, passwords, tokens, writes, headers, limits);
+    }
+
+    /** Whether this member has not applied the login of the caller yet, and must catch up before it serves the call. */
+    public boolean isBehind(CallContext context) {
+        String token = context.token();
+        return token != null && tokens.requiredIndex(token) > parts.info().appliedIndex();
+    }
+
+    /** Number of valid tokens, expired ones included until the next login. */
+    public int tokens() {
+        return simpleTokens.size();
+    }
+
+    /** Number of running and queued password checks. */
+    public int pendingPasswords() {
+        return workers.pending();
+    }
+}

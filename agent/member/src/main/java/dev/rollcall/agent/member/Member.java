@@ -1,0 +1,473 @@
+package dev.rollcall.agent.member;
+
+import dev.rollcall.agent.base.HeapShares;
+import dev.rollcall.agent.base.HttpUrl;
+import dev.rollcall.agent.member.api.LeaderMover;
+import dev.rollcall.agent.member.api.LeaseClock;
+import dev.rollcall.agent.member.api.MemberConfig;
+import dev.rollcall.agent.member.api.MemberEvents;
+import dev.rollcall.agent.member.api.MemberInfo;
+import dev.rollcall.agent.member.api.Proposer;
+import dev.rollcall.agent.member.api.ReadIndex;
+import dev.rollcall.agent.member.api.RevisionNotifier;
+import dev.rollcall.agent.member.api.StateSnapshots;
+import dev.rollcall.agent.member.apply.AppliedProgress;
+import dev.rollcall.agent.member.apply.ApplyLoop;
+import dev.rollcall.agent.member.autopilot.Autopilot;
+import dev.rollcall.agent.member.consensus.ChangeChecks;
+import dev.rollcall.agent.member.consensus.Consensus;
+import dev.rollcall.agent.member.consensus.Fatal;
+import dev.rollcall.agent.member.consensus.LateHeartbeats;
+import dev.rollcall.agent.member.consensus.LeadershipTransfer;
+import dev.rollcall.agent.member.consensus.LinearizableReads;
+import dev.rollcall.agent.member.consensus.MemberChanges;
+import dev.rollcall.agent.member.consensus.Proposals;
+import dev.rollcall.agent.member.consensus.ResponseMemory;
+import dev.rollcall.agent.member.disk.LocalStateSnapshots;
+import dev.rollcall.agent.member.disk.LogTruncation;
+import dev.rollcall.agent.member.disk.NoSpaceAlarm;
+import dev.rollcall.agent.member.disk.SnapshotInstaller;
+import dev.rollcall.agent.member.lease.LeaderLeases;
+import dev.rollcall.agent.member.lease.LeaseRouter;
+import dev.rollcall.agent.member.membership.LocalMemberTable;
+import dev.rollcall.agent.member.membership.MemberAddress;
+import dev.rollcall.agent.member.membership.MemberFiles;
+import dev.rollcall.agent.member.membership.MemberPublisher;
+import dev.rollcall.agent.member.membership.MemberRemoval;
+import dev.rollcall.agent.member.membership.StartupProgress;
+import dev.rollcall.agent.peer.DirectoryBindings;
+import dev.rollcall.agent.peer.PeerIdentity;
+import dev.rollcall.agent.peer.PeerTls;
+import dev.rollcall.agent.peer.PeerTraffic;
+import dev.rollcall.agent.peer.Peers;
+import dev.rollcall.raft.core.RaftConfig;
+import dev.rollcall.raft.core.Role;
+import dev.rollcall.raft.core.SoftState;
+import dev.rollcall.raft.driver.RaftDriver;
+import dev.rollcall.storage.apply.CommandKind;
+import dev.rollcall.storage.apply.ReplicatedState;
+import dev.rollcall.storage.row.StateMeta;
+import dev.rollcall.storage.sqlite.DiskSpace;
+import dev.rollcall.storage.sqlite.ProgressFile;
+import dev.rollcall.storage.sqlite.SnapshotCounts;
+import dev.rollcall.storage.sqlite.SqliteLog;
+import dev.rollcall.storage.sqlite.SqliteSnapshots;
+import dev.rollcall.storage.sqlite.SqliteState;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.SplittableRandom;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A cluster member that holds the store. Connects its files, threads and peer connections. An instance is started and stopped once.
+ *
+ * <pre>
+ *  event loops ── Proposals, LinearizableReads, LeaseRouter ──> raft thread ──> log writer ──┐
+ *       ▲                                             │  ▲  └──> peers           │ persisted
+ *       │                                   committed │  └───────────────────────┘
+ *       └──────────── responses, watch events ── apply thread ──> state writer (behind the log)
+ * </pre>
+ */
+public final class Member {
+    private static final Logger log = LoggerFactory.getLogger(Member.class);
+    private static final HeapShares HEAP = HeapShares.ofThisProcess();
+    /** Size limit of a batch of committed entries for the apply thread. */
+    private static final long APPLY_BYTES = 8L << 20;
+    /** A peer counts towards the quorum of a membership change after this time of connection, as in etcd. */
+    private static final long HEALTHY_AFTER_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private final Vertx vertx;
+    private final MemberConfig config;
+    private final MemberFiles files;
+    private final Consensus consensus;
+    private final LeaderLeases leases;
+    private final SqliteSnapshots snapshots;
+    private final SnapshotInstaller installer;
+    /** Shares of the heap, adjusted to {@code --max-request-bytes}. */
+    private final HeapShares heap;
+
+    private final ResponseMemory responseMemory =
+            new ResponseMemory(HEAP.writeResponseBytes(), HEAP.readResponseBytes());
+    private final ApplyLoop applyLoop;
+    private final LinearizableReads reads;
+    private final LateHeartbeats heartbeats;
+    private final Proposals proposals;
+    private final LeaseRouter leaseRouter;
+    private final LeadershipTransfer leadershipTransfer;
+    private final LocalMemberTable table;
+    private final MemberAddress address;
+    private final MemberRemoval removal;
+    private final Peers peers;
+    private final LocalMemberInfo info;
+    private final AppliedProgress progress;
+    private final NoSpaceAlarm spaceAlarm;
+    private final Autopilot autopilot;
+    private final MemberPublisher publisher;
+    private final Fatal fatal;
+    private final MemberEvents events;
+    private final StartupProgress recovery;
+
+    /**
+     * Opens and recovers the member's files. Starts no threads.
+     *
+     * @param recovery receives the progress of this constructor and of {@link #start}
+     * @throws RuntimeException if the directory cannot be used, with a one-line message for the operator
+     */
+    public Member(Vertx vertx, MemberConfig config, Fatal fatal, MemberEvents events, StartupProgress recovery) {
+        this.vertx = vertx;
+        this.config = config;
+        this.heap = HEAP.withRequestBytes(config.limits().maxRequestBytes());
+        this.fatal = fatal;
+        this.events = events;
+        this.recovery = recovery;
+        this.files = MemberFiles.open(config, recovery);
+        long self = files.identity().memberId();
+        long timeoutMs = config.limits().requestTimeout().toMillis();
+        ReplicatedState state = files.state();
+        this.consensus = new Consensus(fatal, events, (task, delayMs) -> vertx.setTimer(delayMs, id -> task.run()));
+        this.heartbeats = new LateHeartbeats(config.timing().heartbeatMs());
+        this.leases = new LeaderLeases(state.lessor(), this::expire);
+        this.address = new MemberAddress(config, state.members(), self, files.addresses());
+        this.table = new LocalMemberTable(files, address, this::reads);
+        this.removal = new MemberRemoval(vertx, "member " + Long.toHexString(self), files.log(), events);
+        this.snapshots = new SqliteSnapshots(
+                files.directory(),
+                files.log(),
+                files::file,
+                state::applied,
+                MemberFiles.stateLimits(),
+                config.snapshots().bytesPerSecond());
+        this.installer = new SnapshotInstaller(files, snapshots, flushed(), fatal);
+        this.applyLoop = new ApplyLoop(
+                state, files.file(), installer, consensus, leases, responseMemory, this::membersChanged, events, fatal);
+        this.info = new LocalMemberInfo(
+                files,
+                consensus,
+                applyLoop,
+                snapshots,
+                config.limits().quotaBackendBytes(),
+                this::withoutSupportFor,
+                this::plannedChange);
+        this.progress = new AppliedProgress(ProgressFile.open(files.directory()), info);
+        this.peers = new Peers(
+                vertx,
+                new PeerIdentity(
+                        files.identity().clusterId(), self, files.directory().directoryId()),
+                new PeerTls(config.peerTls(), config.peerAddresses(), this::knownPeerUrls),
+                bindings(files.log()),
+                table,
+                new PeerInbox(consensus, this::proposals, this::leaseRouter, () -> removal, events));
+        this.reads = new LinearizableReads(timeoutMs, consensus, applyLoop);
+        this.proposals = new Proposals(self, timeoutMs, heap.commandBytes(), consensus, peers, info, responseMemory);
+        this.leaseRouter = new LeaseRouter(timeoutMs, consensus, peers, reads, leases);
+        this.leadershipTransfer = new LeadershipTransfer(self, timeoutMs, consensus, state.members());
+        this.autopilot = new Autopilot(vertx, config, consensus::status, state, proposals::changeMembers);
+        this.publisher =
+                new MemberPublisher(vertx, config.name(), address, peers, self, state.members(), reads, proposals);
+        this.spaceAlarm = new NoSpaceAlarm(vertx, files.directory().space(), state.alarms(), self, proposals);
+        ChangeChecks checks = new ChangeChecks(
+                self,
+                state.members(),
+                config.strictReconfigCheck(),
+                config.limits().maxLearners(),
+                peer -> peers.isConnectedFor(peer, 0),
+                peer -> peers.isConnectedFor(peer, HEALTHY_AFTER_NANOS));
+        consensus.connect(
+                driver(self),
+                peers,
+                applyLoop,
+                reads,
+                new MemberChanges(checks, events),
+                List.of(
+                        proposals,
+                        leaseRouter,
+                        leadershipTransfer,
+                        heartbeats,
+                        new LogTruncation(
+                                config.snapshots(),
+                                files.log(),
+                                files::file,
+                                consensus::driver,
+                                snapshots::retainedLogIndex)));
+    }
+
+    /** Includes those of the flags: a member that was removed asks for the cluster's state before it rejoins. */
+    private Stream<HttpUrl> knownPeerUrls() {
+        return Stream.concat(table.peerUrls().values().stream(), config.bootstrap().initialCluster().values().stream())
+                .flatMap(List::stream);
+    }
+
+    private LinearizableReads reads() {
+        return reads;
+    }
+
+    /** Runs on the apply thread. */
+    private void membersChanged() {
+        peers.members(table.peerUrls());
+        if (table.isSelfRemoved()) {
+            removal.removed("found in its own log");
+        }
+    }
+
+    private List<Long> withoutSupportFor(CommandKind kind) {
+        return peers.withoutSupportFor(kind);
+    }
+
+    private String plannedChange() {
+        return autopilot.plan();
+    }
+
+    private Proposals proposals() {
+        return proposals;
+    }
+
+    private LeaseRouter leaseRouter() {
+        return leaseRouter;
+    }
+
+    private RaftDriver driver(long self) {
+        int election = Math.max(2, config.timing().electionMs() / 10);
+        // Simultaneous pre-votes are resolved in a fixed order, so a small spread of election timeouts is enough.
+        RaftConfig raft = RaftConfig.defaults(self)
+                .withTicks(Math.max(1, config.timing().heartbeatMs() / 10), election, election + election / 2)
+                .withMemory(space().pendingBytes(heap.uncommittedBytes()), HEAP.logCacheBytes(), APPLY_BYTES);
+        return new RaftDriver(
+                raft,
+                files.state().members().membership(),
+                progress.committed(files.recovered()),
+                files.state().applied(),
+                files.log(),
+                consensus,
+                consensus,
+                snapshots,
+                new SplittableRandom(UUID.randomUUID().getLeastSignificantBits()));
+    }
+
+    private static DirectoryBindings bindings(SqliteLog store) {
+        return new DirectoryBindings() {
+            @Override
+            public Map<Long, UUID> bound() {
+                return store.boundDirectories();
+            }
+
+            @Override
+            public void bind(long member, UUID directory) {
+                store.bind(member, directory);
+            }
+        };
+    }
+
+    private void expire(byte[] body, long term) {
+        consensus.post(() -> {
+            if (!proposals.proposeAsLeader(CommandKind.LEASE_EXPIRE, body, term)) {
+                applyLoop.post(leases::expiryNotProposed);
+            }
+        });
+    }
+
+    /** Starts all threads and listens for peers. Fails if the peer port is in use. */
+    public Future<Void> start() {
+        recovery.replaying(info);
+        files.log().start(consensus);
+        installer.start();
+        snapshots.start(consensus.snapshots(), cause -> fatal.stop("the snapshots' thread", cause));
+        applyLoop.start(proposals);
+        address.refresh();
+        return peers.listen(address.listenPeerUrls()).onSuccess(v -> {
+            peers.members(table.peerUrls());
+            consensus.start();
+            publisher.start();
+            spaceAlarm.start();
+            autopilot.start();
+            progress.start(applyLoop, state());
+        });
+    }
+
+    private SqliteState.Flushed flushed() {
+        return new SqliteState.Flushed() {
+            @Override
+            public void flushed(StateMeta durableInFile) {
+                applyLoop.flushed(durableInFile.applied());
+            }
+
+            @Override
+            public void committed(long nanos, int rows) {
+                events.stateCommitted(nanos);
+            }
+        };
+    }
+
+    public ReplicatedState state() {
+        return files.state();
+    }
+
+    public Proposer proposer() {
+        return proposals;
+    }
+
+    public ReadIndex readIndex() {
+        return reads;
+    }
+
+    public LeaseClock leaseClock() {
+        return leaseRouter;
+    }
+
+    public LeaderMover leaderMover() {
+        return leadershipTransfer;
+    }
+
+    public RevisionNotifier committedLog() {
+        return applyLoop;
+    }
+
+    /** Snapshots and defragmentation of the state file. */
+    public StateSnapshots copies() {
+        return new LocalStateSnapshots(vertx, snapshots, events);
+    }
+
+    public MemberInfo info() {
+        return info;
+    }
+
+    /** The URLs at which other hosts reach this member. */
+    public MemberAddress address() {
+        return address;
+    }
+
+    /** Milliseconds since this member last had every acknowledged write, empty if it never had. */
+    public OptionalLong dataAgeMs() {
+        return progress.ageMs();
+    }
+
+    /** Free space on the disk of the data directory. */
+    public DiskSpace space() {
+        return files.directory().space();
+    }
+
+    /** Whether the state file is being defragmented. */
+    public boolean defragmenting() {
+        return files.file().defragmenting();
+    }
+
+    /** Whether a received snapshot is being loaded to replace the state. */
+    public boolean readingSnapshot() {
+        return snapshots.isVerifying();
+    }
+
+    /** Counts of snapshot transfers. */
+    public SnapshotCounts snapshotCounts() {
+        return snapshots.counts();
+    }
+
+    /** Number of connected peers. */
+    public int activePeers() {
+        return peers.active();
+    }
+
+    /** Unreachable and silent peers with the reason, see {@link Peers#missing}. */
+    public Map<Long, String> missingPeers(long silenceNanos) {
+        return peers.missing(silenceNanos);
+    }
+
+    /** Number of pending commands. */
+    public int pendingProposals() {
+        return proposals.pending();
+    }
+
+    /** Size of the pending commands. */
+    public long pendingProposalBytes() {
+        return proposals.pendingBytes();
+    }
+
+    /** Memory held by unsent responses to commands. */
+    public long unsentResponseBytes() {
+        return responseMemory.takenBytes();
+    }
+
+    /** Number of pending linearizable reads. */
+    public int pendingReads() {
+        return reads.pending();
+    }
+
+    /** Number of linearizable reads that timed out. */
+    public long timedOutReads() {
+        return reads.timedOut();
+    }
+
+    /** Number of ReadIndex rounds that failed and were repeated. */
+    public long failedReadRounds() {
+        return reads.failures();
+    }
+
+    /** Number of times this member sent its heartbeats late as leader. */
+    public long lateHeartbeats() {
+        return heartbeats.count();
+    }
+
+    /** Traffic by peer. */
+    public Map<Long, PeerTraffic> peerTraffic() {
+        return peers.traffic();
+    }
+
+    /** Number of pending lease renewals and TTL requests. */
+    public int pendingLeaseRequests() {
+        return leaseRouter.pending();
+    }
+
+    /** Number of commands that failed or timed out. */
+    public long failedProposals() {
+        return proposals.failures();
+    }
+
+    /** Transfers leadership, stops all threads and closes the files. Blocks: do not call it on an event loop. */
+    public void stop() {
+        autopilot.stop();
+        publisher.stop();
+        spaceAlarm.stop();
+        progress.stop();
+        transferLeadership();
+        peers.close();
+        consensus.stop();
+        proposals.stop();
+        reads.stop();
+        leaseRouter.stop();
+        leadershipTransfer.stop();
+        applyLoop.stop();
+        snapshots.close();
+        installer.stop();
+        files.close();
+    }
+
+    /** Makes another voter the leader if this member is. Blocks for at most an election timeout. */
+    public void transferLeadership() {
+        SoftState now = info.soft();
+        if (now.role() != Role.LEADER
+                || files.state().members().membership().voters().size() < 2) {
+            return;
+        }
+        consensus.post(() -> consensus.driver().transferLeadership(0));
+        long deadline = System.nanoTime()
+                + TimeUnit.MILLISECONDS.toNanos(config.timing().electionMs());
+        while (!hasOtherLeader() && System.nanoTime() - deadline < 0) {
+            LockSupport.parkNanos(Consensus.TICK_NANOS);
+        }
+        log.info(
+                hasOtherLeader()
+                        ? "leadership transferred"
+                        : "leadership not transferred: no other member took over before the election timeout");
+    }
+
+    private boolean hasOtherLeader() {
+        long leader = info.soft().leader();
+        return leader != 0 && leader != info.memberId();
+    }
+}

@@ -1,0 +1,89 @@
+package dev.rollcall.agent.member.disk;
+
+import dev.rollcall.agent.member.api.MemberConfig;
+import dev.rollcall.agent.member.consensus.RaftComponent;
+import dev.rollcall.raft.core.RaftStatus;
+import dev.rollcall.raft.core.SoftState;
+import dev.rollcall.raft.driver.RaftDriver;
+import dev.rollcall.storage.sqlite.SqliteLog;
+import dev.rollcall.storage.sqlite.SqliteState;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Truncates the beginning of the log. Keeps every entry that is not yet durable in the state file, a number of entries
+ * for members that are behind, and everything after a snapshot that is being sent. If the state file's own checkpoints
+ * are too far apart, because little is written, it requests one. Runs on the raft thread.
+ */
+public final class LogTruncation implements RaftComponent {
+    private static final long REQUEST_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final MemberConfig.Snapshots limits;
+    private final SqliteLog log;
+    private final Supplier<SqliteState> file;
+    private final Supplier<RaftDriver> driver;
+    private final LongSupplier keepsAbove;
+    private long lastThrough;
+    private long lastBase;
+    private long lastTruncateNanos;
+    private long checkpointRequestedNanos = System.nanoTime() - REQUEST_INTERVAL_NANOS;
+
+    /** @param keepsAbove {@code SqliteSnapshots.retainedLogIndex} */
+    public LogTruncation(
+            MemberConfig.Snapshots limits,
+            SqliteLog log,
+            Supplier<SqliteState> file,
+            Supplier<RaftDriver> driver,
+            LongSupplier keepsAbove) {
+        this.limits = limits;
+        this.log = log;
+        this.file = file;
+        this.driver = driver;
+        this.keepsAbove = keepsAbove;
+    }
+
+    @Override
+    public void onTimer(long nowNanos) {
+        SqliteState state = file.get();
+        RaftStatus status = driver.get().status();
+        long safe = Math.min(state.checkpointedIndex(), status.log().applied());
+        long wanted = Math.max(status.log().applied() - limits.catchUpEntries(), log.tailStart());
+        boolean behind = status.log().applied() - safe >= limits.count() || log.tailStart() > safe;
+        if (behind && state.flushedIndex() > safe && nowNanos - checkpointRequestedNanos >= REQUEST_INTERVAL_NANOS) {
+            checkpointRequestedNanos = nowNanos;
+            state.checkpointSoon();
+        }
+        long sent = Math.min(driver.get().truncatableThrough(), keepsAbove.getAsLong());
+        long through = Math.min(Math.min(safe, wanted), sent);
+        if (through >= status.log().first() && isWorthTruncating(through, nowNanos)) {
+            log.truncate(through);
+        }
+    }
+
+    /**
+     * Rows are deleted as a whole, so the last one often has to stay. Without this check an idle log writer would be
+     * woken for it each time.
+     */
+    private boolean isWorthTruncating(long through, long nowNanos) {
+        long base = log.base();
+        boolean changed =
+                through != lastThrough || base != lastBase || nowNanos - lastTruncateNanos >= REQUEST_INTERVAL_NANOS;
+        if (changed) {
+            lastThrough = through;
+            lastBase = base;
+            lastTruncateNanos = nowNanos;
+        }
+        return changed;
+    }
+
+    @Override
+    public void leadership(SoftState now) {
+        // Every member truncates its log, whatever its role.
+    }
+
+    @Override
+    public void beforeFlush() {
+        // Truncation runs on the timer.
+    }
+}

@@ -1,0 +1,109 @@
+package dev.rollcall.agent.member.membership;
+
+import dev.rollcall.agent.base.HttpUrl;
+import dev.rollcall.agent.member.api.MemberConfig;
+import dev.rollcall.agent.net.HostAddress;
+import dev.rollcall.storage.member.MemberRow;
+import dev.rollcall.storage.member.MemberTable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Determines the URLs at which a member listens and is reachable. What the flags leave open follows from the member's
+ * peer URL in the member list, because other hosts already use that one. An address that this host has lost is replaced
+ * in all URLs. Any thread.
+ */
+public final class MemberAddress {
+    private static final String ANY_ADDRESS = "0.0.0.0";
+
+    private final MemberConfig config;
+    private final MemberTable members;
+    private final long self;
+    private final ReplacedAddresses movedAddresses;
+
+    public MemberAddress(MemberConfig config, MemberTable members, long self, ReplacedAddresses movedAddresses) {
+        this.config = config;
+        this.members = members;
+        this.self = self;
+        this.movedAddresses = movedAddresses;
+    }
+
+    /**
+     * Checks the addresses of the host. Blocks, not thread-safe.
+     *
+     * @return whether a URL has changed
+     */
+    public boolean refresh() {
+        List<HttpUrl> used = new ArrayList<>(storedPeerUrls());
+        used.addAll(config.urls().listenPeers());
+        used.addAll(config.urls().advertiseClients());
+        used.addAll(config.urls().listenClients());
+        List<String> others = members.rows().stream()
+                .filter(row -> row.id() != self)
+                .flatMap(row -> row.peerUrls().stream())
+                .map(url -> HttpUrl.of(url).host())
+                .filter(host -> !HostAddress.isLoopback(host))
+                .toList();
+        return movedAddresses.refresh(used, others);
+    }
+
+    private List<HttpUrl> storedPeerUrls() {
+        MemberRow row = members.get(self);
+        return row == null
+                ? config.bootstrap().initialAdvertisePeerUrls()
+                : row.peerUrls().stream().map(HttpUrl::of).toList();
+    }
+
+    /** The peer URLs from the member list, else {@code --initial-advertise-peer-urls}. */
+    List<HttpUrl> peerUrls() {
+        return movedAddresses.current(storedPeerUrls());
+    }
+
+    /**
+     * {@code --listen-peer-urls}; by default the addresses in the peer URLs, or all addresses if no interface has them.
+     */
+    public List<HttpUrl> listenPeerUrls() {
+        List<HttpUrl> given = config.urls().listenPeers();
+        if (!given.isEmpty()) {
+            return movedAddresses.current(given);
+        }
+        return peerUrls().stream()
+                .map(url -> isLocal(url.host()) ? url : url.withHost(ANY_ADDRESS))
+                .distinct()
+                .toList();
+    }
+
+    private static boolean isLocal(String host) {
+        return HostAddress.isLoopback(host) || HostAddress.isAssigned(host);
+    }
+
+    /** {@code --advertise-client-urls}; by default the listening ports at {@link #host}. */
+    List<HttpUrl> clientUrls() {
+        if (!config.urls().advertiseClients().isEmpty()) {
+            return movedAddresses.current(config.urls().advertiseClients());
+        }
+        String host = peerHost().or(HostAddress::primary).orElse("localhost");
+        return config.urls().listenClients().stream()
+                .map(url -> url.withHost(host))
+                .distinct()
+                .toList();
+    }
+
+    /**
+     * The name or address at which other hosts reach this one. A loopback address only if the whole cluster is on this
+     * host.
+     */
+    public String host() {
+        return peerHost()
+                .or(() -> clientUrls().stream().map(HttpUrl::host).findFirst())
+                .orElse("localhost");
+    }
+
+    private Optional<String> peerHost() {
+        return peerUrls().stream()
+                .map(HttpUrl::host)
+                .filter(host -> !HostAddress.isLoopback(host))
+                .findFirst();
+    }
+}

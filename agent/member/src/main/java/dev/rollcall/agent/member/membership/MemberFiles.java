@@ -1,0 +1,206 @@
+package dev.rollcall.agent.member.membership;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.base.HeapShares;
+import dev.rollcall.agent.base.HttpUrl;
+import dev.rollcall.agent.member.api.MemberConfig;
+import dev.rollcall.agent.member.api.MemberRemovedException;
+import dev.rollcall.agent.member.api.StartException;
+import dev.rollcall.agent.peer.ClusterInfo;
+import dev.rollcall.raft.core.Entry;
+import dev.rollcall.raft.core.EntryKind;
+import dev.rollcall.raft.driver.RecoveredLog;
+import dev.rollcall.storage.api.MemberUpdateRequest;
+import dev.rollcall.storage.apply.Command;
+import dev.rollcall.storage.apply.CommandKind;
+import dev.rollcall.storage.apply.ReplicatedState;
+import dev.rollcall.storage.apply.StateImage;
+import dev.rollcall.storage.apply.StateLimits;
+import dev.rollcall.storage.member.MemberRow;
+import dev.rollcall.storage.row.StateMeta;
+import dev.rollcall.storage.sqlite.AddressFile;
+import dev.rollcall.storage.sqlite.DataDirectory;
+import dev.rollcall.storage.sqlite.MemberIdentity;
+import dev.rollcall.storage.sqlite.SqliteLog;
+import dev.rollcall.storage.sqlite.SqliteState;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The files of a member, opened, checked and recovered.
+ *
+ * @param current the state file; installing a snapshot replaces it
+ * @param identity cluster and member id
+ * @param state the state as of the state file, without the log entries after it
+ * @param recovered contents of the log
+ * @param addresses replacements for addresses that this host has lost
+ */
+public record MemberFiles(
+        DataDirectory directory,
+        SqliteLog log,
+        AtomicReference<SqliteState> current,
+        MemberIdentity identity,
+        ReplicatedState state,
+        RecoveredLog recovered,
+        ReplacedAddresses addresses)
+        implements AutoCloseable {
+    /**
+     * Opens or creates the data directory.
+     *
+     * @param recovery receives the progress
+     * @throws StartException if the directory belongs to another member than the flags describe
+     */
+    public static MemberFiles open(MemberConfig config, StartupProgress recovery) {
+        // Join before the directory is created: a refused member leaves no files.
+        boolean joins = config.bootstrap().existing() && !DataDirectory.isUsed(config.dataDir());
+        if (joins) {
+            recovery.joining();
+        }
+        ClusterJoin.@Nullable Result joined = joins ? new ClusterJoin(config).await() : null;
+        recovery.opening();
+        DataDirectory directory = DataDirectory.open(config.dataDir());
+        @Nullable SqliteLog log = null;
+        @Nullable SqliteState file = null;
+        try {
+            log = directory.fresh() ? createLog(config, directory, joined) : SqliteLog.open(directory, null);
+            MemberIdentity identity = requireIdentity(directory, log);
+            ForceNewCluster.applyFlag(config, directory, log, identity.memberId());
+            file = SqliteState.open(directory, directory.stateFileName(), log::durableIndex);
+            StateImage image = file.image();
+            StateMeta inFile = image.meta();
+            ReplicatedState state = ReplicatedState.recover(recovery.reading(image), file, stateLimits());
+            if (log.isRemoved() || state.members().wasRemoved(identity.memberId())) {
+                throw new MemberRemovedException(
+                        MemberRemoval.removedText("member " + Long.toHexString(identity.memberId())));
+            }
+            if (state.members().isEmpty()) {
+                // Needed on the first start, and after one that ended before the first flush.
+                state.bootstrap(firstMembers(config, log));
+            }
+            RecoveredLog recovered = log.recover(inFile);
+            ReplacedAddresses addresses = new ReplacedAddresses(new AddressFile(directory));
+            checkOwner(config, directory, identity, log, state, recovered, addresses);
+            return new MemberFiles(directory, log, new AtomicReference<>(file), identity, state, recovered, addresses);
+        } catch (RuntimeException e) {
+            if (file != null) {
+                file.close();
+            }
+            if (log != null) {
+                log.close();
+            }
+            directory.close();
+            throw e;
+        }
+    }
+
+    static List<MemberRow> firstMembers(MemberConfig config, SqliteLog log) {
+        return log.initialMembers().isEmpty() ? InitialCluster.of(config).members() : log.initialMembers();
+    }
+
+    /** Limits of the state in memory, from the size of the heap. */
+    public static StateLimits stateLimits() {
+        HeapShares heap = HeapShares.ofThisProcess();
+        return new StateLimits(heap.valueCacheBytes(), heap.eventCacheBytes());
+    }
+
+    /** The current state file. */
+    public SqliteState file() {
+        return Objects.requireNonNull(current.get());
+    }
+
+    /** Creates the log on the first start, for a new cluster or for a new member of an existing one. */
+    private static SqliteLog createLog(
+            MemberConfig config, DataDirectory directory, ClusterJoin.@Nullable Result joined) {
+        if (config.automatic() && config.bootstrap().initialCluster().isEmpty()) {
+            throw new MemberRemovedException(directory.path() + " has no member: its first start was interrupted");
+        }
+        if (config.bootstrap().existing()) {
+            ClusterJoin.Result result = joined == null ? new ClusterJoin(config).await() : joined;
+            ClusterInfo cluster = result.cluster();
+            return SqliteLog.initialize(
+                    directory,
+                    new MemberIdentity(cluster.clusterId(), result.self().id()),
+                    cluster.firstMembers(),
+                    cluster.directories());
+        }
+        InitialCluster initial = InitialCluster.of(config);
+        return SqliteLog.initialize(directory, initial.identity(), initial.members(), Map.of());
+    }
+
+    private static MemberIdentity requireIdentity(DataDirectory directory, SqliteLog log) {
+        MemberIdentity identity = log.identity();
+        if (identity == null) {
+            throw new StartException(directory.path() + " has a log without a member id");
+        }
+        return identity;
+    }
+
+    /**
+     * Checks the flags against an existing directory. The directory takes precedence, unless the flags clearly describe
+     * another member.
+     */
+    private static void checkOwner(
+            MemberConfig config,
+            DataDirectory directory,
+            MemberIdentity stored,
+            SqliteLog log,
+            ReplicatedState state,
+            RecoveredLog recovered,
+            ReplacedAddresses addresses) {
+        List<HttpUrl> given = config.bootstrap().initialCluster().get(config.name());
+        MemberRow self = state.members().get(stored.memberId());
+        if (given == null || self == null) {
+            return;
+        }
+        List<String> urls = given.stream().map(HttpUrl::toString).sorted().toList();
+        // The member may have changed its URLs since its first start. Both the first and the current URLs are accepted.
+        boolean first = log.initialMembers().stream()
+                .anyMatch(row -> row.id() == stored.memberId() && HttpUrl.same(row.peerUrls(), urls));
+        if (!first
+                && !HttpUrl.same(self.peerUrls(), urls)
+                && !isMovedBy(stored.memberId(), urls, recovered)
+                && !addresses.haveLost(self.peerUrls())) {
+            throw new StartException(directory.path() + " belongs to member " + Long.toHexString(stored.memberId())
+                    + " of cluster " + Long.toHexString(stored.clusterId()) + " with peer URLs " + self.peerUrls()
+                    + ", but --initial-cluster has " + config.name() + " at " + urls
+                    + ": use another --data-dir, or leave --initial-cluster out");
+        }
+    }
+
+    /** Whether a log entry that is not applied yet moves the member to these URLs. */
+    private static boolean isMovedBy(long member, List<String> urls, RecoveredLog recovered) {
+        for (Entry entry : recovered.tail()) {
+            Command command = entry.kind() == EntryKind.NORMAL ? Command.decode(entry.data()) : null;
+            if (command != null && command.kind() == CommandKind.MEMBER_UPDATE) {
+                try {
+                    MemberUpdateRequest update = MemberUpdateRequest.parseFrom(command.body());
+                    if (update.getID() == member && HttpUrl.same(update.getPeerURLsList(), urls)) {
+                        return true;
+                    }
+                } catch (InvalidProtocolBufferException e) {
+                    throw new IllegalStateException("entry " + entry + " has an invalid body of MEMBER_UPDATE", e);
+                }
+            }
+        }
+        return false;
+    }
+
+    /** Ids of the data directories by member, including this one. */
+    Map<Long, UUID> directories() {
+        Map<Long, UUID> all = new TreeMap<>(log.boundDirectories());
+        all.put(identity.memberId(), directory.directoryId());
+        return all;
+    }
+
+    @Override
+    public void close() {
+        log.close();
+        file().close();
+        directory.close();
+    }
+}

@@ -1,0 +1,417 @@
+package dev.rollcall.agent.member.metrics;
+
+import dev.rollcall.agent.base.Version;
+import dev.rollcall.agent.etcd.common.RequestTimes;
+import dev.rollcall.agent.member.api.MemberInfo;
+import dev.rollcall.agent.metrics.Counter;
+import dev.rollcall.agent.metrics.Histogram;
+import dev.rollcall.agent.metrics.Metrics;
+import dev.rollcall.agent.peer.PeerTraffic;
+import dev.rollcall.raft.core.Role;
+import dev.rollcall.storage.apply.CommandKind;
+import dev.rollcall.storage.auth.AuthTable;
+import dev.rollcall.storage.lease.LeaseCounts;
+import dev.rollcall.storage.lease.LeaseTable;
+import dev.rollcall.storage.member.MemberTable;
+import dev.rollcall.storage.mvcc.KvStore;
+import dev.rollcall.storage.mvcc.OperationCounts;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
+import java.util.function.DoubleSupplier;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
+
+/**
+ * Registers the metrics that etcd's dashboards and alerts use, with etcd's names. A metric is registered only when its
+ * source exists, because a constant 0 would be misleading.
+ */
+public final class EtcdMetrics {
+    private final Metrics metrics;
+
+    public EtcdMetrics(Metrics metrics) {
+        this.metrics = metrics;
+    }
+
+    /** Registers the state of this member. */
+    public void member(MemberInfo info) {
+        metrics.gauge(
+                "etcd_server_has_leader",
+                "1 if this member knows a leader, else 0.",
+                () -> info.soft().leader() != 0 ? 1 : 0);
+        metrics.gauge(
+                "etcd_server_is_leader",
+                "1 if this member leads, else 0.",
+                () -> info.soft().role() == Role.LEADER ? 1 : 0);
+        metrics.gauge("etcd_server_id", "Member id in the label, in hexadecimal.", () -> 1, "server_id", hex(info));
+        metrics.gauge("etcd_server_proposals_committed_total", "Index of the last committed entry.", info::commitIndex);
+        metrics.gauge("etcd_server_proposals_applied_total", "Index of the last applied entry.", info::appliedIndex);
+        metrics.gauge(
+                "etcd_server_quota_backend_bytes",
+                "Maximum size of the state file in bytes; beyond it writes are rejected.",
+                info::dbSizeQuotaBytes);
+        metrics.gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the state file in bytes.", info::dbSizeBytes);
+        metrics.gauge(
+                "etcd_mvcc_db_total_size_in_use_in_bytes",
+                "Bytes of the state file that are in use.",
+                info::dbSizeInUseBytes);
+    }
+
+    /** Registers the versions of the etcd API and of Rollcall. */
+    public void versions() {
+        metrics.gauge(
+                "etcd_server_version",
+                "The etcd release whose API this member implements, in the label.",
+                () -> 1,
+                "server_version",
+                Version.ETCD_SERVER);
+        metrics.gauge(
+                "etcd_cluster_version",
+                "The etcd cluster version, in the label.",
+                () -> 1,
+                "cluster_version",
+                Version.ETCD_CLUSTER.substring(0, Version.ETCD_CLUSTER.lastIndexOf('.')));
+        metrics.gauge(
+                "rollcall_version", "The version of Rollcall, in the label.", () -> 1, "version", Version.ROLLCALL);
+    }
+
+    public void learner(BooleanSupplier learner) {
+        metrics.gauge(
+                "etcd_server_is_learner",
+                "1 if this member is a learner, else 0.",
+                () -> learner.getAsBoolean() ? 1 : 0);
+    }
+
+    /** Registers the metrics of keys and leases. */
+    public void store(KvStore kv, LeaseTable leases, AuthTable auth) {
+        metrics.gauge(
+                "etcd_debugging_auth_revision",
+                "Revision of users, roles and permissions.",
+                () -> auth.state().revision());
+        OperationCounts done = kv.operations();
+        metrics.functionCounter("etcd_mvcc_range_total", "Ranges read.", done::ranges);
+        metrics.functionCounter("etcd_mvcc_put_total", "Puts applied.", done::puts);
+        metrics.functionCounter("etcd_mvcc_delete_total", "Deletes applied.", done::deletes);
+        metrics.functionCounter("etcd_mvcc_txn_total", "Transactions with more than one operation.", done::txns);
+        metrics.gauge(
+                "etcd_debugging_mvcc_total_put_size_in_bytes",
+                "Total size of the keys and values put, in bytes.",
+                done::putBytes);
+        metrics.functionCounter(
+                "etcd_debugging_mvcc_db_compaction_keys_total",
+                "Key revisions deleted by compactions.",
+                done::compactedRevisions);
+        metrics.gauge("etcd_debugging_mvcc_keys_total", "Number of keys.", kv::liveKeys);
+        metrics.gauge("etcd_debugging_mvcc_current_revision", "Current revision.", kv::revision);
+        metrics.gauge("etcd_debugging_mvcc_compact_revision", "Revision of the last compaction.", kv::compactRevision);
+        LeaseCounts counts = leases.counts();
+        metrics.functionCounter("etcd_debugging_lease_granted_total", "Leases granted.", counts::granted);
+        counts.onGrant(metrics.histogram(
+                "etcd_debugging_lease_ttl_total", "TTLs of the leases granted, in seconds.", 1, 24)::record);
+        metrics.functionCounter(
+                "etcd_debugging_lease_renewed_total",
+                "Lease renewals processed by this member as leader.",
+                counts::renewed);
+        metrics.functionCounter("etcd_debugging_lease_revoked_total", "Leases revoked or expired.", counts::revoked);
+        metrics.functionCounter("etcd_debugging_server_lease_expired_total", "Leases that expired.", counts::expired);
+    }
+
+    /** Registers the metrics of watches. */
+    public void watches(DoubleSupplier streams, DoubleSupplier watchers, DoubleSupplier slow, DoubleSupplier events) {
+        metrics.gauge("etcd_debugging_mvcc_watch_stream_total", "Open watch streams.", streams);
+        metrics.gauge("etcd_debugging_mvcc_watcher_total", "Open watches.", watchers);
+        metrics.gauge("etcd_debugging_mvcc_slow_watcher_total", "Watches with unsent events.", slow);
+        metrics.functionCounter("etcd_debugging_mvcc_events_total", "Events sent to watches.", events);
+    }
+
+    /** Registers delays caused by an overloaded member or disk. */
+    public void delays(DoubleSupplier heartbeats, DoubleSupplier reads, DoubleSupplier failedReads) {
+        metrics.functionCounter(
+                "etcd_server_heartbeat_send_failures_total", "Heartbeats that a leader sent late.", heartbeats);
+        metrics.functionCounter(
+                "etcd_server_slow_read_indexes_total",
+                "Linearizable reads whose read index was not confirmed in time.",
+                reads);
+        metrics.functionCounter(
+                "etcd_server_read_indexes_failed_total",
+                "Read index requests that failed and were retried.",
+                failedReads);
+    }
+
+    /** Returns the metrics of applied commands. */
+    public AppliedCommands applied() {
+        return new AppliedCommands(metrics);
+    }
+
+    /** Returns the metrics of compactions. */
+    public CompactionTimes compactions() {
+        return new CompactionTimes(metrics);
+    }
+
+    /** Returns the counter of learners that this member promoted as leader. */
+    public Counter promotions() {
+        return metrics.counter(
+                "etcd_server_learner_promote_successes", "Learners promoted while this member was the leader.");
+    }
+
+    /** Counts a promotion that this member rejected as leader. */
+    public void promotionRefused(String reason) {
+        metrics.counter(
+                        "etcd_server_learner_promote_failures",
+                        "Promotions rejected while this member was the leader.",
+                        "Reason",
+                        reason)
+                .increment();
+    }
+
+    /** Registers the maintenance state of the state file. */
+    public void stateFile(BooleanSupplier defragmenting, BooleanSupplier readingSnapshot) {
+        metrics.gauge(
+                "etcd_disk_defrag_inflight",
+                "1 while the state file is being defragmented, else 0.",
+                () -> defragmenting.getAsBoolean() ? 1 : 0);
+        metrics.gauge(
+                "etcd_server_snapshot_apply_in_progress_total",
+                "1 while a received snapshot is being installed, else 0.",
+                () -> readingSnapshot.getAsBoolean() ? 1 : 0);
+    }
+
+    /** Returns the histogram of defragmentations of the state file. */
+    public Histogram defragmentation() {
+        return metrics.histogram(
+                "etcd_disk_backend_defrag_duration_seconds",
+                "Duration of a defragmentation of the state file.",
+                0.1,
+                13);
+    }
+
+    /** Returns the histogram of copies of the state file for clients. */
+    public Histogram backendSnapshot() {
+        return metrics.histogram(
+                "etcd_disk_backend_snapshot_duration_seconds", "Duration of a copy of the state file.", 0.01, 17);
+    }
+
+    /** Registers the number of active alarms of all members by type. */
+    public void alarms(Supplier<Map<String, Double>> raised) {
+        metrics.dynamicSeries("etcd_debugging_server_alarms", "Active alarms.", "gauge", "alarm_type", raised);
+    }
+
+    /**
+     * Registers the known members, with hexadecimal ids as in etcd: 1 for each current member including this one, 0 for
+     * removed members.
+     */
+    public void members(long self, MemberTable members) {
+        dynamicSeries(
+                "etcd_network_known_peers",
+                "1 for each member, 0 for removed members.",
+                "gauge",
+                "Remote",
+                () -> {
+                    Map<Long, Double> known = new HashMap<>();
+                    members.removed().forEach(id -> known.put(id, 0.0));
+                    members.rows().forEach(row -> known.put(row.id(), 1.0));
+                    return known;
+                },
+                "Local",
+                Long.toHexString(self));
+    }
+
+    /** Registers the metrics of peer connections. */
+    public void peers(long self, DoubleSupplier active, Supplier<Map<Long, PeerTraffic>> peers) {
+        String[] local = {"Local", Long.toHexString(self)};
+        metrics.gauge("rollcall_active_peers", "Connected peers.", active);
+        peer(
+                "etcd_network_active_peers",
+                "1 for each connected peer, else 0.",
+                "gauge",
+                "Remote",
+                peers,
+                peer -> peer.connected() ? 1 : 0,
+                local);
+        peer(
+                "etcd_network_disconnected_peers_total",
+                "Lost connections to each peer.",
+                "counter",
+                "Remote",
+                peers,
+                PeerTraffic::disconnects,
+                local);
+        peer(
+                "etcd_network_peer_sent_bytes_total",
+                "Bytes sent to each peer.",
+                "counter",
+                "To",
+                peers,
+                PeerTraffic::sentBytes);
+        peer(
+                "etcd_network_peer_received_bytes_total",
+                "Bytes received from each peer.",
+                "counter",
+                "From",
+                peers,
+                PeerTraffic::receivedBytes);
+        peer(
+                "etcd_network_peer_sent_failures_total",
+                "Messages to each peer that could not be sent.",
+                "counter",
+                "To",
+                peers,
+                PeerTraffic::sentFailures);
+        peer(
+                "etcd_network_peer_received_failures_total",
+                "Messages from each peer that were dropped.",
+                "counter",
+                "From",
+                peers,
+                PeerTraffic::receivedFailures);
+    }
+
+    /** Returns the histograms of round-trip times by peer. */
+    public LongFunction<Histogram> roundTrips() {
+        return metrics.histograms(
+                "etcd_network_peer_round_trip_time_seconds", "Round-trip time to each peer.", 0.0001, 16, "To");
+    }
+
+    /** Returns the metrics of snapshots sent to followers. */
+    public SnapshotTransfers sentSnapshots() {
+        return new SnapshotTransfers(metrics, "send", "To");
+    }
+
+    /** Returns the metrics of snapshots received from leaders. */
+    public SnapshotTransfers receivedSnapshots() {
+        return new SnapshotTransfers(metrics, "receive", "From");
+    }
+
+    private void peer(
+            String name,
+            String help,
+            String type,
+            String label,
+            Supplier<Map<Long, PeerTraffic>> peers,
+            ToDoubleFunction<PeerTraffic> value,
+            String... labels) {
+        dynamicSeries(
+                name,
+                help,
+                type,
+                label,
+                () -> {
+                    Map<Long, Double> values = new HashMap<>();
+                    peers.get().forEach((id, peer) -> values.put(id, value.applyAsDouble(peer)));
+                    return values;
+                },
+                labels);
+    }
+
+    private void dynamicSeries(
+            String name, String help, String type, String label, Supplier<Map<Long, Double>> values, String... labels) {
+        Supplier<Map<String, Double>> named = () -> {
+            Map<String, Double> byName = new TreeMap<>();
+            values.get().forEach((id, value) -> byName.put(Long.toHexString(id), value));
+            return byName;
+        };
+        metrics.dynamicSeries(name, help, type, label, named, labels);
+    }
+
+    public void proposalsPending(DoubleSupplier pending) {
+        metrics.gauge("etcd_server_proposals_pending", "Proposals of this member that are not committed yet.", pending);
+    }
+
+    /** Returns the counter of leader changes. */
+    public Counter leaderChanges() {
+        return metrics.counter("etcd_server_leader_changes_seen_total", "Leader changes observed by this member.");
+    }
+
+    public void proposalsFailed(DoubleSupplier failed) {
+        metrics.functionCounter("etcd_server_proposals_failed_total", "Proposals of this member that failed.", failed);
+    }
+
+    /** Returns the histogram of fsyncs of the Raft log. */
+    public Histogram walFsync() {
+        return metrics.histogram(
+                "etcd_disk_wal_fsync_duration_seconds", "Duration of an fsync of the Raft log.", 0.001, 14);
+    }
+
+    /** Returns the average duration of the latest fsyncs of the Raft log. The histogram contains all since the start. */
+    public RecentAverage recentWalFsync() {
+        RecentAverage average = new RecentAverage();
+        metrics.gauge(
+                "rollcall_wal_fsync_recent_seconds",
+                "Average duration of the latest fsyncs of the Raft log.",
+                average::seconds);
+        return average;
+    }
+
+    /** Returns the histogram of writes to the Raft log, without fsync. */
+    public Histogram walWrite() {
+        return metrics.histogram(
+                "etcd_disk_wal_write_duration_seconds",
+                "Duration of a write to the Raft log, without fsync.",
+                0.001,
+                14);
+    }
+
+    /** Returns the number of bytes written to the log, exported as a gauge like in etcd. */
+    public LongAdder walBytes() {
+        LongAdder bytes = new LongAdder();
+        metrics.gauge("etcd_disk_wal_write_bytes_total", "Bytes of the entries written to the Raft log.", bytes::sum);
+        return bytes;
+    }
+
+    /** Returns the metrics of requests to the store. */
+    public RequestTimes requests() {
+        metrics.histogram(
+                "etcd_mvcc_hash_duration_seconds", "Duration of Maintenance.Hash, which is not supported.", 0.01, 15);
+        Histogram hashes = metrics.histogram(
+                "etcd_mvcc_hash_rev_duration_seconds", "Duration of hashing all keys up to a revision.", 0.01, 15);
+        Histogram succeeded = ranges(true);
+        Histogram failed = ranges(false);
+        RequestDurations requests = new RequestDurations(metrics);
+        return new RequestTimes() {
+            @Override
+            public void range(boolean success, long nanos) {
+                (success ? succeeded : failed).recordNanos(nanos);
+            }
+
+            @Override
+            public void hash(long nanos) {
+                hashes.recordNanos(nanos);
+            }
+
+            @Override
+            public void read(boolean transaction, boolean success, long nanos) {
+                requests.record(transaction ? "ReadonlyTxn" : "Range", success, nanos);
+            }
+
+            @Override
+            public void command(CommandKind kind, boolean success, long nanos) {
+                if (!kind.reconfigures()) {
+                    requests.record(AppliedCommands.op(kind), success, nanos);
+                }
+            }
+        };
+    }
+
+    private Histogram ranges(boolean success) {
+        return metrics.histogram(
+                "etcd_server_range_duration_seconds",
+                "Duration of range reads.",
+                0.0001,
+                20,
+                "success",
+                Boolean.toString(success));
+    }
+
+    /** Returns the histogram of commits to the state file. */
+    public Histogram backendCommit() {
+        return metrics.histogram(
+                "etcd_disk_backend_commit_duration_seconds", "Duration of a commit to the state file.", 0.001, 14);
+    }
+
+    private static String hex(MemberInfo info) {
+        return Long.toHexString(info.memberId());
+    }
+}

@@ -1,7 +1,0 @@
-/** Metrics of the agent, and their Prometheus endpoint. */
-@NullMarked
-@API(status = API.Status.INTERNAL)
-package dev.rollcall.agent.http.metrics;
-
-import org.apiguardian.api.API;
-import org.jspecify.annotations.NullMarked;
