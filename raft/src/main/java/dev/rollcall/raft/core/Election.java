@@ -18,8 +18,6 @@ final class Election {
     private long preVoteRound;
     private boolean transfer;
     private long yieldUntil;
-    /** Tick of the last contact with a leader, or of the start. Leader leases depend on it. */
-    private long contactTick;
 
     Election(MemberState state) {
         this.state = state;
@@ -42,29 +40,7 @@ final class Election {
     /** Whether recent contact with a leader forbids granting votes. A leader counts as in contact with itself. */
     boolean inContact() {
         return state.role.role() == Role.LEADER
-                || (state.role.leader() != 0 && elapsedTicks < state.config.electionTicksMin())
-                || leaseMayBeActive();
-    }
-
-    /**
-     * Whether a leader may hold a read lease that depends on this member. This applies to the only voter too: the
-     * removal of that leader may have just made it the only one.
-     */
-    boolean leaseMayBeActive() {
-        return leaseReadsEnabled() && state.now - contactTick < state.config.electionTicksMin();
-    }
-
-    void heardFromLeader() {
-        contactTick = state.now;
-        restartTimer();
-    }
-
-    /**
-     * Whether leaders serve reads under a lease. If so, contact forbids votes even after the term or the leader has
-     * changed.
-     */
-    private boolean leaseReadsEnabled() {
-        return state.config.leaseReads() != null;
+                || (state.role.leader() != 0 && elapsedTicks < state.config.electionTicksMin());
     }
 
     void restartTimer() {
@@ -75,10 +51,8 @@ final class Election {
 
     /** Starts the next pre-vote in 1 to 3 ticks, because the leader's process has ended. */
     void shortenTimeout() {
-        if (!leaseReadsEnabled()) {
-            elapsedTicks = 0;
-            timeoutTicks = 1 + state.random.nextInt(3);
-        }
+        elapsedTicks = 0;
+        timeoutTicks = 1 + state.random.nextInt(3);
     }
 
     void beginPreVote() {

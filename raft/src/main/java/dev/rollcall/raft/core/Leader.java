@@ -2,7 +2,6 @@ package dev.rollcall.raft.core;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Leader of one term. It steps down when it has not heard from a quorum for an election timeout, and when its own disk
@@ -16,7 +15,6 @@ final class Leader {
     private final Replication replication;
     private final Reconfiguration reconfiguration;
     private final ReadIndexQueue reads;
-    private final @Nullable LeaderLease lease;
     private final List<Ready.Read> readResults;
     private final long startTick;
     private long commitAtLastCheck;
@@ -31,7 +29,6 @@ final class Leader {
         this.readResults = readResults;
         this.replication = new Replication(state);
         this.reads = new ReadIndexQueue(state.config.maxPendingReads());
-        this.lease = LeaderLease.of(state.config);
         this.startTick = state.now;
         append(EntryKind.NOOP, new byte[0]);
         this.reconfiguration = new Reconfiguration(state, replication, state.log.lastIndex());
@@ -178,19 +175,11 @@ final class Leader {
     }
 
     /** Sends everything that is due: appends, and at most one heartbeat or commit notice for each follower. */
-    void send(long nanos) {
+    void send() {
         boolean mayRead = replication.committedInTerm();
-        if (mayRead && lease != null && reads.hasWaiting() && lease.holds(confirmedByQuorum(), nanos)) {
-            reads.takeWaiting().forEach(request -> respond(request, state.log.commit()));
-        }
         if (mayRead && reads.hasWaiting() && (heartbeatDue || !reads.hasRoundInFlight())) {
             reads.startRound(state.newRound(), state.log.commit());
             heartbeatDue = true;
-        } else if (heartbeatDue && lease != null) {
-            state.newRound();
-        }
-        if (heartbeatDue && lease != null) {
-            lease.roundStarted(state.lastRound(), nanos);
         }
         if (transferTarget == 0 && reconfiguration.mayLeaveJoint()) {
             append(new ConfigEntry(state.membership.withoutOutgoing(), new byte[0]));
@@ -240,9 +229,6 @@ final class Leader {
     }
 
     private void sendTimeoutNow(Progress successor) {
-        if (lease != null) {
-            lease.revoke();
-        }
         state.outbox.send(new Message.TimeoutNow(state.self(), successor.id(), state.role.term()));
     }
 

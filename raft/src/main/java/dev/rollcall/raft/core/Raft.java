@@ -71,7 +71,7 @@ public final class Raft {
                 becomeFollower(state.role.term(), 0);
             }
         } else if (state.membership.isOnlyVoter(state.self()) && state.role.role() != Role.CANDIDATE) {
-            if (state.mayCampaign() && !election.leaseMayBeActive()) {
+            if (state.mayCampaign()) {
                 becomeCandidate(false);
             }
         } else if (election.tick()) {
@@ -245,15 +245,10 @@ public final class Raft {
         state.outbox.send(message);
     }
 
-    /**
-     * Returns the actions that are due.
-     *
-     * @param nanos time of the clock in {@link RaftConfig.LeaseReads}, read after all inputs so far; ignored if lease
-     *     reads are disabled
-     */
-    public Ready takeReady(long nanos) {
+    /** Returns the actions that are due. */
+    public Ready takeReady() {
         if (leader != null) {
-            leader.send(nanos);
+            leader.send();
             leader.completeReads();
         } else if (state.role.leader() != 0) {
             forwarder.sendRequest();
@@ -417,7 +412,7 @@ public final class Raft {
             becomeFollower(state.role.term(), id);
         }
         state.role.learnLeader(id);
-        election.heardFromLeader();
+        election.restartTimer();
     }
 
     /**

@@ -1,8 +1,5 @@
 package dev.rollcall.raft.core;
 
-import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
-
 /**
  * Settings of one member. Times are in ticks, limits in bytes unless stated otherwise.
  *
@@ -20,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  * @param maxApplyBytes entries delivered to the state machine but not yet applied
  * @param maxUndurableBytes committed entries that are not durable in the leader's own log; above that it steps down
  * @param maxPendingReads pending reads on this member (count); further reads fail at once
- * @param leaseReads null to confirm every read with a round of heartbeats
  */
 public record RaftConfig(
         long id,
@@ -34,31 +30,7 @@ public record RaftConfig(
         long maxTailBytes,
         long maxApplyBytes,
         long maxUndurableBytes,
-        int maxPendingReads,
-        @Nullable LeaseReads leaseReads) {
-
-    /**
-     * Enables lease reads: a leader serves reads without contacting a quorum, while its lease is valid (Raft thesis,
-     * section 6.4.1). The lease starts with the last heartbeat round that a quorum has confirmed, and lasts for
-     * {@code electionTicksMin} ticks, less the clock drift.
-     *
-     * <p>Unlike all other guarantees, this one depends on clocks: no member's tick may be shorter than
-     * {@code tickNanos * (1 - driftBound)} on this clock, and the clock must advance while the process or the machine
-     * is suspended. All members must use the same setting. It also makes each member reject votes for the shortest
-     * election timeout after a start or a contact with a leader, even if the leader's process is known to have ended.
-     *
-     * @param clock monotonic clock in nanoseconds; the driver reads it once per flush
-     * @param tickNanos length of a tick
-     * @param driftBound maximum relative drift, from 0 to less than 1
-     */
-    public record LeaseReads(LongSupplier clock, long tickNanos, double driftBound) {
-        public LeaseReads {
-            if (tickNanos < 1 || !(driftBound >= 0 && driftBound < 1)) {
-                throw new IllegalArgumentException(
-                        "tickNanos must be positive and driftBound in [0, 1), got " + tickNanos + " and " + driftBound);
-            }
-        }
-    }
+        int maxPendingReads) {
 
     public RaftConfig {
         if (id == 0) {
@@ -87,8 +59,7 @@ public record RaftConfig(
 
     /** Default settings, for a tick of 10 ms. */
     public static RaftConfig defaults(long id) {
-        return new RaftConfig(
-                id, 10, 100, 150, 256 << 10, 256, 8 << 20, 64 << 20, 32 << 20, 8 << 20, 64 << 20, 65_536, null);
+        return new RaftConfig(id, 10, 100, 150, 256 << 10, 256, 8 << 20, 64 << 20, 32 << 20, 8 << 20, 64 << 20, 65_536);
     }
 
     /** Returns a copy with other times. */
@@ -118,11 +89,6 @@ public record RaftConfig(
                 .build();
     }
 
-    /** Returns a copy with lease reads. */
-    public RaftConfig withLeaseReads(LeaseReads lease) {
-        return toBuilder().leaseReads(lease).build();
-    }
-
     /** Returns a builder with these values. */
     public Builder toBuilder() {
         return new Builder(this);
@@ -142,7 +108,6 @@ public record RaftConfig(
         private long maxApplyBytes;
         private long maxUndurableBytes;
         private int maxPendingReads;
-        private @Nullable LeaseReads leaseReads;
 
         private Builder(RaftConfig from) {
             id = from.id;
@@ -157,7 +122,6 @@ public record RaftConfig(
             maxApplyBytes = from.maxApplyBytes;
             maxUndurableBytes = from.maxUndurableBytes;
             maxPendingReads = from.maxPendingReads;
-            leaseReads = from.leaseReads;
         }
 
         public Builder id(long value) {
@@ -220,11 +184,6 @@ public record RaftConfig(
             return this;
         }
 
-        public Builder leaseReads(@Nullable LeaseReads value) {
-            leaseReads = value;
-            return this;
-        }
-
         /** Creates the record; throws {@link IllegalArgumentException} for invalid values. */
         public RaftConfig build() {
             return new RaftConfig(
@@ -239,8 +198,7 @@ public record RaftConfig(
                     maxTailBytes,
                     maxApplyBytes,
                     maxUndurableBytes,
-                    maxPendingReads,
-                    leaseReads);
+                    maxPendingReads);
         }
     }
 }

@@ -16,7 +16,6 @@ import dev.rollcall.raft.core.SnapshotMeta;
 import dev.rollcall.raft.core.SoftState;
 import java.util.List;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Connects the consensus core to its ports: log, transport, state machine and snapshots. Inputs only change the core's
@@ -31,7 +30,6 @@ public final class RaftDriver {
     private final LogStore store;
     private final Transport transport;
     private final StateMachine machine;
-    private final RaftConfig.@Nullable LeaseReads leaseReads;
     private final SnapshotSender sender;
     private final SnapshotReceiver receiver;
 
@@ -65,7 +63,6 @@ public final class RaftDriver {
         this.store = store;
         this.transport = transport;
         this.machine = machine;
-        this.leaseReads = config.leaseReads();
         this.sender = new SnapshotSender(raft, config.id(), snapshots, config.electionTicksMin());
         this.receiver = new SnapshotReceiver(raft, config.id(), snapshots);
     }
@@ -193,7 +190,7 @@ public final class RaftDriver {
     /** Executes the actions that are due. Must be called after every batch of inputs. */
     public void flush() {
         sender.serve(raft.lagging(), raft.logBase());
-        Ready ready = raft.takeReady(leaseReads == null ? 0 : leaseReads.clock().getAsLong());
+        Ready ready = raft.takeReady();
         if (!ready.messages().isEmpty()) {
             transport.send(ready.messages());
         }

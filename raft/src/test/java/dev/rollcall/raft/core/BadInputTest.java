@@ -19,7 +19,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Invalid input is rejected with the reason, and without side effects. */
 class BadInputTest {
     private static final String TIMES = "0 < heartbeatTicks < electionTicksMin <= electionTicksMax is required, got ";
-    private static final String CLOCK = "tickNanos must be positive and driftBound in [0, 1), got ";
 
     static Stream<Arguments> configurations() {
         RaftConfig good = RaftConfig.defaults(1);
@@ -40,14 +39,7 @@ class BadInputTest {
                         () -> good.toBuilder().maxUndurableBytes(0).build()),
                 rejected(
                         "maxPendingReads must be positive, got 0",
-                        () -> good.toBuilder().maxPendingReads(0).build()),
-                rejected(CLOCK + "0 and 0.1", () -> lease(0, 0.1)),
-                rejected(CLOCK + "10 and 1.0", () -> lease(10, 1)),
-                rejected(CLOCK + "10 and NaN", () -> lease(10, Double.NaN)));
-    }
-
-    private static RaftConfig.LeaseReads lease(long tickNanos, double driftBound) {
-        return new RaftConfig.LeaseReads(() -> 0, tickNanos, driftBound);
+                        () -> good.toBuilder().maxPendingReads(0).build()));
     }
 
     static Stream<Arguments> memberships() {

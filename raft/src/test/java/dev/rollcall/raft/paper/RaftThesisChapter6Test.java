@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests the statements of the Raft thesis, chapter 6: clients. Discovery (6.1) and sessions (6.3) are not part of
- * consensus; {@code LeaseReadTest} covers lease reads (6.4.1).
+ * consensus; lease reads (6.4.1) are not implemented.
  */
 class RaftThesisChapter6Test {
     @Test

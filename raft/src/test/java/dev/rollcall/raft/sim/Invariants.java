@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * 10 promises in messages are durable          30 after the faults end, the cluster recovers
  * </pre>
  *
- * <p>17 is invariant 16 for runs with lease reads, 29 is checked by {@link Clients}, and 21 to 28 apply to layers above
+ * <p>17 concerns lease reads, which do not exist, 29 is checked by {@link Clients}, and 21 to 28 apply to layers above
  * consensus.
  */
 final class Invariants {

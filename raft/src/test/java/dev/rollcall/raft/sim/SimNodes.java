@@ -23,7 +23,6 @@ final class SimNodes {
     private final Membership bootstrap;
     private final boolean small;
     private final boolean acceptsRemoved;
-    private final RaftConfig.@Nullable LeaseReads leases;
     private final List<SimNode> nodes = new ArrayList<>();
     private final @Nullable SimNode[] byId = new SimNode[ObservedState.IDS_MAX];
 
@@ -37,12 +36,9 @@ final class SimNodes {
         this.simulation = simulation;
         this.random = random;
         this.bootstrap = bootstrap;
-        // Half of the runs use limits so low that they are reached; a quarter use lease reads.
+        // Half of the runs use limits so low that they are reached.
         this.small = random.nextBoolean();
         this.acceptsRemoved = random.nextBoolean();
-        this.leases = random.nextInt(4) == 0
-                ? new RaftConfig.LeaseReads(() -> simulation.timeline().now() * 1_000, TICK_MICROS_MIN * 2_000, 0.55)
-                : null;
         for (long id : bootstrap.members()) {
             put(id, bootstrap);
             lastId = id;
@@ -83,10 +79,7 @@ final class SimNodes {
         if (small) {
             config = config.withFlow(600, 4, 4_000).withMemory(20_000, 2_000, 1_500);
         }
-        return config.toBuilder()
-                .maxPendingReads(small ? 16 : 1_000)
-                .leaseReads(leases)
-                .build();
+        return config.toBuilder().maxPendingReads(small ? 16 : 1_000).build();
     }
 
     /**

@@ -1,6 +1,5 @@
 package dev.rollcall.agent.etcd.rpc;
 
-import java.util.concurrent.atomic.AtomicBoolean;
 import dev.rollcall.agent.base.Failures;
 import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.call.Backend;
@@ -17,6 +16,7 @@ import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.netty.handler.codec.http2.Http2Headers;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /** Serves a backend over gRPC for the tests of the client, which cannot depend on the services of an agent. */
@@ -106,8 +106,8 @@ final class BackendService {
             @Override
             public void closed(GrpcStatus status) {
                 if (!ended.get()) {
- stream.cancel();
-}
+                    stream.cancel();
+                }
             }
         };
     }
