@@ -1,5 +1,6 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
@@ -60,7 +61,6 @@ final class AutoRole implements AgentRole {
     private static final long TIMEOUT_S = 30;
     private static final Duration OFFER_TTL = Duration.ofSeconds(10);
     private static final int DEFAULT_PEER_PORT = 2380;
-    private static final int UNAVAILABLE = 14;
     private static final String FORBIDDEN =
             "authentication is enabled, and the user of --agent-user may not write keys under " + AgentOffer.PREFIX;
     /** An operator may have deleted the key. */
@@ -160,7 +160,7 @@ final class AutoRole implements AgentRole {
         private Future<byte[]> withoutMember(Throwable failure) {
             return Future.failedFuture(
                     EtcdError.NOT_SUPPORTED_FOR_LEARNER.matches(failure)
-                            ? new EtcdException(UNAVAILABLE, "rollcall: no voter available")
+                            ? new EtcdException(GrpcStatus.UNAVAILABLE, "rollcall: no voter available")
                             : failure);
         }
 
@@ -175,7 +175,8 @@ final class AutoRole implements AgentRole {
                 return own.backend().open(method, context, sink);
             }
             if (context.forwarded()) {
-                sink.end(new EtcdException(UNAVAILABLE, "rollcall: this agent has no store, use another endpoint"));
+                sink.end(new EtcdException(
+                        GrpcStatus.UNAVAILABLE, "rollcall: this agent has no store, use another endpoint"));
                 return StreamCall.CLOSED;
             }
             return remote.open(method, context, sink);

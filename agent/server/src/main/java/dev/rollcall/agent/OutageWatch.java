@@ -1,7 +1,9 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Vertx;
 import java.util.HashMap;
 import java.util.Map;
@@ -31,23 +33,26 @@ final class OutageWatch {
         return vertx.setPeriodic(INTERVAL_MS, id -> watch.check());
     }
 
-    private String advice(String failure) {
-        if (failure.equals(EtcdError.USER_EMPTY.text())) {
-            return "authentication is enabled: set --agent-user and --agent-password-file";
-        }
-        if (failure.endsWith(EtcdError.AUTH_FAILED.text()) || failure.endsWith(EtcdError.INVALID_AUTH_TOKEN.text())) {
-            return "check the password in --agent-password-file, or in --read-password-file if that is set";
-        }
-        return failure.equals(EtcdError.PERMISSION_DENIED.text())
-                ? "grant the user of this agent permission to read and write keys from rollcall/ to rollcall0"
-                : role.storeAdvice();
+    private String advice(Throwable failure) {
+        EtcdException error = StoreErrors.of(failure);
+        EtcdError known = error == null ? null : EtcdError.of(error);
+        return known == null
+                ? role.storeAdvice()
+                : switch (known) {
+                    case USER_EMPTY -> "authentication is enabled: set --agent-user and --agent-password-file";
+                    case AUTH_FAILED, INVALID_AUTH_TOKEN ->
+                        "check the password in --agent-password-file, or in --read-password-file if that is set";
+                    case PERMISSION_DENIED ->
+                        "grant the user of this agent permission to read and write keys from rollcall/ to rollcall0";
+                    default -> role.storeAdvice();
+                };
     }
 
     private void check() {
         Map<String, String> unavailable = new HashMap<>(role.missingMembers());
-        String failure = table.storeFailure();
+        Throwable failure = table.storeError();
         if (failure != null) {
-            unavailable.put("store", failure + " (" + advice(failure) + ")");
+            unavailable.put("store", failure.getMessage() + " (" + advice(failure) + ")");
         }
         for (OutageLog.Line line : outages.update(System.nanoTime(), unavailable)) {
             if (line.over()) {

@@ -35,8 +35,6 @@ import org.slf4j.LoggerFactory;
 final class InstanceReconciler {
     private static final Logger LOG = LoggerFactory.getLogger(InstanceReconciler.class);
     private static final long CALL_TIMEOUT_MS = 5_000;
-    private static final int NOT_FOUND = 5;
-
     private final EventLoopExecutor loop;
     private final KeyValue store;
     private final Desired desired;
@@ -312,7 +310,7 @@ final class InstanceReconciler {
 
     /** The outcome is unknown, so the keys are read again. A lease without keys is revoked. */
     private Future<Void> writeFailed(long leaseId, Throwable cause) {
-        boolean leaseGone = cause instanceof KeyValueException refused && refused.code() == NOT_FOUND;
+        boolean leaseGone = cause instanceof KeyValueException refused && refused.isLeaseNotFound();
         if (leaseGone && lease.id() == leaseId) {
             lease.detach();
         }

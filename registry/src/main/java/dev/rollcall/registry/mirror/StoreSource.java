@@ -17,8 +17,6 @@ import java.util.function.Consumer;
 
 /** Keys of a {@link KeyValue} as the source of a mirror: all with a prefix, or a few single ones. */
 public final class StoreSource implements KeySource<Change> {
-    private static final int UNIMPLEMENTED = 12;
-
     private final KeyValue store;
     private final List<String> keys;
     private final boolean prefix;
@@ -75,7 +73,7 @@ public final class StoreSource implements KeySource<Change> {
     }
 
     private Future<Sample> withoutSample(Throwable cause) {
-        if (cause instanceof KeyValueException refused && refused.code() == UNIMPLEMENTED) {
+        if (cause instanceof KeyValueException refused && refused.isUnimplemented()) {
             return get().map(result -> new Sample(0, result.revision(), Sample.UNKNOWN, List.of()));
         }
         return Future.failedFuture(

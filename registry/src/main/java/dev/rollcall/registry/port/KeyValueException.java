@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 public final class KeyValueException extends RuntimeException {
     static final int UNIMPLEMENTED = 12;
 
+    private static final int NOT_FOUND = 5;
     private static final int OUT_OF_RANGE = 11;
 
     private final int code;
@@ -32,5 +33,15 @@ public final class KeyValueException extends RuntimeException {
     /** Whether the requested revision is compacted, or higher than the current one because the store was restored. */
     public boolean isCompacted() {
         return code == OUT_OF_RANGE;
+    }
+
+    /** Whether the lease of the call does not exist. */
+    public boolean isLeaseNotFound() {
+        return code == NOT_FOUND;
+    }
+
+    /** Whether the store does not implement an optional method. */
+    public boolean isUnimplemented() {
+        return code == UNIMPLEMENTED;
     }
 }

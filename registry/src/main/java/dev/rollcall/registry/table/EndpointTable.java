@@ -181,6 +181,12 @@ public final class EndpointTable {
 
     /** Returns the error of the last query to the store, which runs every few seconds; null if it succeeded. */
     public @Nullable String storeFailure() {
+        Throwable error = storeError();
+        return error == null ? null : String.valueOf(error.getMessage());
+    }
+
+    /** Returns the exception of {@link #storeFailure}. */
+    public @Nullable Throwable storeError() {
         return feed.failure();
     }
 

@@ -92,7 +92,7 @@ final class TableFeed {
 
     /** Returns the error of the last query to the store; null if it succeeded. Thread-safe. */
     @Nullable
-    String failure() {
+    Throwable failure() {
         return mirror.failure();
     }
 

@@ -19,8 +19,6 @@ public final class RequestChecks {
     /** Longest TTL in seconds. */
     public static final long LEASE_TTL_MAX_SECONDS = 9_000_000_000L;
 
-    private static final int UNIMPLEMENTED = 12;
-
     private RequestChecks() {}
 
     public static void range(RangeRequest request) {
@@ -39,13 +37,13 @@ public final class RequestChecks {
         boolean byKey = request.getSortTarget() == RangeRequest.SortTarget.KEY
                 && request.getSortOrder() == RangeRequest.SortOrder.ASCEND;
         if (request.getSortOrder() != RangeRequest.SortOrder.NONE && !byKey) {
-            throw new EtcdException(UNIMPLEMENTED, "RangeStream does not support custom sort orders");
+            throw EtcdException.unimplemented("RangeStream does not support custom sort orders");
         }
         if (request.getMinModRevision() != 0
                 || request.getMaxModRevision() != 0
                 || request.getMinCreateRevision() != 0
                 || request.getMaxCreateRevision() != 0) {
-            throw new EtcdException(UNIMPLEMENTED, "RangeStream does not support revision filters");
+            throw EtcdException.unimplemented("RangeStream does not support revision filters");
         }
     }
 

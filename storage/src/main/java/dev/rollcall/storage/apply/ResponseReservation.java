@@ -12,8 +12,6 @@ import dev.rollcall.storage.mvcc.ResponseSizeCheck;
  * what the command does: the rest of the response is left out, and the command is applied in full.
  */
 final class ResponseReservation {
-    private static final int RESOURCE_EXHAUSTED = 8;
-
     /** Aborts a range that is being built. */
     private static final class BudgetExhausted extends RuntimeException {
         private static final long serialVersionUID = 1;
@@ -71,8 +69,7 @@ final class ResponseReservation {
 
     /** The error that replaces a response without memory. */
     static EtcdException exhaustedError() {
-        return new EtcdException(
-                RESOURCE_EXHAUSTED,
+        return EtcdException.exhausted(
                 "rollcall: the request was applied, but there is not enough memory for its response: "
                         + "read fewer keys in it, or leave out previous values");
     }

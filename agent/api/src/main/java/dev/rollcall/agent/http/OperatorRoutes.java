@@ -45,10 +45,7 @@ public final class OperatorRoutes {
         router.route().handler(HostHeaderFilter.of(parts.hostNames()));
         MembersRoute members = new MembersRoute(new MemberList(parts.backend(), parts.probe()));
         router.get("/v1/members").handler(members);
-        router.route("/v1/members").handler(context -> {
-            context.response().putHeader("Allow", "GET");
-            new Problem(405, "use GET").send(context);
-        });
+        router.route("/v1/members").handler(AllowedMethods.refuse("GET", Problem::send));
         router.errorHandler(
                 404,
                 context -> Problem.notFound("unknown path " + context.normalizedPath())

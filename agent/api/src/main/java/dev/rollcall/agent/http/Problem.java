@@ -31,6 +31,11 @@ public record Problem(int status, String detail) {
         return new Problem(503, detail);
     }
 
+    /** Sends a problem; see {@link RequestFailures.ErrorResponse}. */
+    public static void send(RoutingContext context, int status, String detail) {
+        new Problem(status, detail).send(context);
+    }
+
     /** Returns the JSON document. */
     public JsonObject toJson() {
         return new JsonObject()

@@ -11,10 +11,11 @@ public final class StoreErrors {
 
     /** Returns the error of the store that a failure stands for; null if it has another cause. */
     public static @Nullable EtcdException of(@Nullable Throwable failure) {
-        if (failure != null && failure.getCause() instanceof EtcdException wrapped) {
-            return wrapped;
+        Throwable cause = failure;
+        while (cause != null && !(cause instanceof EtcdException)) {
+            cause = cause.getCause();
         }
-        return failure instanceof EtcdException error ? error : null;
+        return (EtcdException) cause;
     }
 
     /** Returns the status for a failed call to the store. A failure without a response of the store is 503. */

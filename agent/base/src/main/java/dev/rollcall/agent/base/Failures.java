@@ -7,7 +7,6 @@ import org.slf4j.LoggerFactory;
 /** Converts exceptions into errors of the etcd API. */
 public final class Failures {
     private static final Logger LOG = LoggerFactory.getLogger(Failures.class);
-    private static final int INTERNAL = 13;
 
     private Failures() {}
 
@@ -17,6 +16,6 @@ public final class Failures {
             return error;
         }
         LOG.error("etcd API: internal error in a call", failure);
-        return new EtcdException(INTERNAL, "rollcall: internal error: " + failure);
+        return new EtcdException(GrpcStatus.INTERNAL, "rollcall: internal error: " + failure);
     }
 }

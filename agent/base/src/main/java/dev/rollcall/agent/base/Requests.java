@@ -9,7 +9,6 @@ import dev.rollcall.storage.api.EtcdException;
 
 /** Parses request messages. */
 public final class Requests {
-    private static final int INTERNAL = 13;
 
     private Requests() {}
 
@@ -27,7 +26,8 @@ public final class Requests {
             in.checkLastTagWas(0);
             return message;
         } catch (InvalidProtocolBufferException e) {
-            throw new EtcdException(INTERNAL, "grpc: failed to unmarshal the received message: " + e.getMessage());
+            throw new EtcdException(
+                    GrpcStatus.INTERNAL, "grpc: failed to unmarshal the received message: " + e.getMessage());
         }
     }
 }

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.client;
 
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.storage.api.EtcdError;
@@ -47,7 +48,7 @@ final class ClientStream implements StreamCall {
                 cause -> end(
                         cause instanceof EtcdException status
                                 ? status
-                                : new EtcdException(UnsentException.UNAVAILABLE, TransportErrors.reason(cause))));
+                                : new EtcdException(GrpcStatus.UNAVAILABLE, TransportErrors.reason(cause))));
     }
 
     private void start(Opened stream) {
@@ -147,8 +148,7 @@ final class ClientStream implements StreamCall {
             end(
                     TransportErrors.isBroken(cause)
                             ? stream.client().connectionLost()
-                            : new EtcdException(
-                                    UnsentException.UNAVAILABLE, "rollcall: " + TransportErrors.reason(cause)));
+                            : new EtcdException(GrpcStatus.UNAVAILABLE, "rollcall: " + TransportErrors.reason(cause)));
         }
     }
 
@@ -176,7 +176,7 @@ final class ClientStream implements StreamCall {
         queued.clear();
         if (stream != null) {
             stream.client().addStreams(-1);
-            if (status != null && status.code() == UnsentException.UNAVAILABLE) {
+            if (status != null && status.code() == GrpcStatus.UNAVAILABLE) {
                 unavailable.accept(stream.client());
             } else {
                 stream.client().responseReceived();

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.client;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
@@ -23,8 +24,6 @@ import org.jspecify.annotations.Nullable;
  * to one event loop.
  */
 public final class ClientWatchStream implements StreamSink {
-    private static final int UNKNOWN = 2;
-    private static final int UNAVAILABLE = 14;
 
     private final WatchListener listener;
     private final List<Event> pending = new ArrayList<>();
@@ -104,7 +103,7 @@ public final class ClientWatchStream implements StreamSink {
             if (response.getCompactRevision() > 0) {
                 listener.compacted(response.getCompactRevision());
             } else {
-                listener.closed(new EtcdException(UNKNOWN, response.getCancelReason()));
+                listener.closed(new EtcdException(GrpcStatus.UNKNOWN, response.getCancelReason()));
             }
             return;
         }
@@ -156,7 +155,7 @@ public final class ClientWatchStream implements StreamSink {
         if (!ended) {
             ended = true;
             stream = null;
-            listener.closed(error == null ? new EtcdException(UNAVAILABLE, "watch stream closed") : error);
+            listener.closed(error == null ? new EtcdException(GrpcStatus.UNAVAILABLE, "watch stream closed") : error);
         }
     }
 }

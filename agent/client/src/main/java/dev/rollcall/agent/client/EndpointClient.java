@@ -1,5 +1,6 @@
 package dev.rollcall.agent.client;
 
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
@@ -16,7 +17,6 @@ import io.vertx.core.net.SocketAddress;
 import io.vertx.grpc.client.InvalidStatusException;
 import io.vertx.grpc.common.GrpcMessageDecoder;
 import io.vertx.grpc.common.GrpcMessageEncoder;
-import io.vertx.grpc.common.GrpcStatus;
 import io.vertx.grpc.common.ServiceMethod;
 import io.vertx.grpc.common.ServiceName;
 import java.util.concurrent.TimeUnit;
@@ -122,7 +122,7 @@ public final class EndpointClient implements Backend {
                 .transform((status, cause) -> {
                     // An UNIMPLEMENTED status also proves that the endpoint is alive.
                     boolean alive = cause instanceof InvalidStatusException error
-                            && error.actualStatus() == GrpcStatus.UNIMPLEMENTED;
+                            && error.actualStatus().code == GrpcStatus.UNIMPLEMENTED;
                     if (cause != null && !alive) {
                         return Future.<Void>failedFuture(cause);
                     }
@@ -256,14 +256,14 @@ public final class EndpointClient implements Backend {
 
     EtcdException withEndpoint(UnsentException unsent) {
         EtcdException status = unsent.status();
-        return status.code() == UnsentException.UNAVAILABLE
+        return status.code() == GrpcStatus.UNAVAILABLE
                 ? new EtcdException(status.code(), "rollcall: endpoint " + endpoint + ": " + unsent.reason())
                 : status;
     }
 
     /** The error for a connection or stream that broke after the request was sent. */
     EtcdException connectionLost() {
-        return new EtcdException(UnsentException.UNAVAILABLE, "rollcall: connection to " + endpoint + " lost");
+        return new EtcdException(GrpcStatus.UNAVAILABLE, "rollcall: connection to " + endpoint + " lost");
     }
 
     void responseReceived() {

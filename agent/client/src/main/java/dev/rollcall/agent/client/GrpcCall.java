@@ -1,5 +1,6 @@
 package dev.rollcall.agent.client;
 
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Future;
@@ -18,7 +19,6 @@ final class GrpcCall {
     private static final long CANCEL = 8;
 
     private static final long MAX_TIMEOUT = 99_999_999; // eight digits
-    private static final int INTERNAL = 13;
 
     /** Receives the response. Nothing follows after {@link #ended} or {@link #failed}. */
     interface Listener {
@@ -155,7 +155,7 @@ final class GrpcCall {
         response.endHandler(v -> {
             EtcdException status = TransportErrors.status(response);
             boolean incomplete = status == null && messages.isIncomplete();
-            end(listener, incomplete ? new EtcdException(INTERNAL, "grpc: incomplete message") : status);
+            end(listener, incomplete ? new EtcdException(GrpcStatus.INTERNAL, "grpc: incomplete message") : status);
         });
     }
 

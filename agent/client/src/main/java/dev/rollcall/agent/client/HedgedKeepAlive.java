@@ -1,6 +1,7 @@
 package dev.rollcall.agent.client;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.storage.api.EtcdError;
@@ -243,7 +244,8 @@ final class HedgedKeepAlive implements StreamCall {
             try {
                 renewed = LeaseKeepAliveResponse.parseFrom(response);
             } catch (InvalidProtocolBufferException e) {
-                HedgedKeepAlive.this.end(new EtcdException(13, "invalid keep-alive response: " + e.getMessage()));
+                HedgedKeepAlive.this.end(
+                        new EtcdException(GrpcStatus.INTERNAL, "invalid keep-alive response: " + e.getMessage()));
                 return;
             }
             Deque<Renewal> renewals = sent.get(renewed.getID());

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.client;
 
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
@@ -18,7 +19,6 @@ public final class RangeScan {
     private static final int FIRST_PAGE_KEYS = 256;
     private static final int MAX_PAGE_KEYS = 1_000;
     private static final int PAGE_BYTES = 512 << 10;
-    private static final int RESOURCE_EXHAUSTED = 8;
 
     private final EtcdClient client;
     private final boolean omitsLargeValues;
@@ -32,7 +32,7 @@ public final class RangeScan {
     /** Whether a response was refused because of its size, so that the same request would fail again. */
     public static boolean isTooLarge(Throwable cause) {
         return cause instanceof EtcdException error
-                && error.code() == RESOURCE_EXHAUSTED
+                && error.code() == GrpcStatus.RESOURCE_EXHAUSTED
                 && !EtcdError.TOO_MANY_REQUESTS.matches(error);
     }
 
@@ -82,7 +82,7 @@ public final class RangeScan {
                 .map(RangeScan::shortened)
                 .recover(cause -> {
                     if (cause instanceof EtcdException error
-                            && error.code() == RESOURCE_EXHAUSTED
+                            && error.code() == GrpcStatus.RESOURCE_EXHAUSTED
                             && request.getLimit() > 1) {
                         return page(request.toBuilder()
                                 .setLimit(Math.max(1, request.getLimit() / 4))

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.client;
 
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Context;
@@ -17,9 +18,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ResponseReader {
     static final int PREFIX_BYTES = Byte.BYTES + Integer.BYTES;
-
-    private static final int INTERNAL = 13;
-    private static final int RESOURCE_EXHAUSTED = 8;
 
     /** Why no message is begun. */
     private enum Stop {
@@ -161,16 +159,17 @@ final class ResponseReader {
         length = Buffer.buffer(prefix).getInt(1);
         if (Integer.compareUnsigned(length, maxBytes) > 0) {
             abort.accept(new EtcdException(
-                    RESOURCE_EXHAUSTED,
+                    GrpcStatus.RESOURCE_EXHAUSTED,
                     "grpc: received message larger than max (" + Integer.toUnsignedString(length) + " vs. " + maxBytes
                             + ")"));
         } else if (length > memory.maxMessageBytes()) {
             abort.accept(new EtcdException(
-                    RESOURCE_EXHAUSTED,
+                    GrpcStatus.RESOURCE_EXHAUSTED,
                     "rollcall: the response is larger than " + memory.maxMessageBytes()
                             + " bytes: read it in parts with a limit, or start this process with a larger heap"));
         } else if (prefix[0] != 0) {
-            abort.accept(new EtcdException(INTERNAL, "grpc: compressed message, although no encoding was accepted"));
+            abort.accept(new EtcdException(
+                    GrpcStatus.INTERNAL, "grpc: compressed message, although no encoding was accepted"));
         } else if (!listener.wants(length)) {
             abort.accept(EtcdError.CANCELED.exception());
         } else if (!listener.isReady()) {

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.client;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
@@ -147,7 +148,7 @@ final class SharedKeepAlive {
         try {
             response = LeaseKeepAliveResponse.parseFrom(message);
         } catch (InvalidProtocolBufferException e) {
-            drop(new EtcdException(13, "invalid keep-alive response: " + e.getMessage()));
+            drop(new EtcdException(GrpcStatus.INTERNAL, "invalid keep-alive response: " + e.getMessage()));
             return;
         }
         backoffDue = false;

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.client;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
@@ -27,8 +28,6 @@ final class SharedWatchStream implements StreamSink {
     /** With a leader, because a partitioned member would stay silent. */
     private static final CallContext REQUIRE_LEADER = CallContext.internal(true, 0);
 
-    private static final int INTERNAL = 13;
-    private static final int UNAVAILABLE = 14;
     private static final long NO_ID = -1;
 
     private final Backend backend;
@@ -73,7 +72,7 @@ final class SharedWatchStream implements StreamSink {
     }
 
     private void abort() {
-        abort(new EtcdException(UNAVAILABLE, "rollcall: the watch stream was reset"));
+        abort(new EtcdException(GrpcStatus.UNAVAILABLE, "rollcall: the watch stream was reset"));
     }
 
     private void abort(EtcdException error) {
@@ -92,7 +91,7 @@ final class SharedWatchStream implements StreamSink {
         try {
             receive(WatchResponse.parseFrom(message));
         } catch (InvalidProtocolBufferException e) {
-            abort(new EtcdException(INTERNAL, "invalid watch response: " + e.getMessage()));
+            abort(new EtcdException(GrpcStatus.INTERNAL, "invalid watch response: " + e.getMessage()));
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.client;
 
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.storage.api.EtcdException;
 import io.netty.channel.ConnectTimeoutException;
@@ -7,7 +8,6 @@ import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpClosedException;
 import io.vertx.core.http.StreamResetException;
-import io.vertx.grpc.common.GrpcStatus;
 import java.io.IOException;
 import java.net.NoRouteToHostException;
 import javax.net.ssl.SSLException;
@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Converts transport errors to gRPC statuses. */
 final class TransportErrors {
-    private static final int UNKNOWN = 2;
     private static final int REFUSED_STREAM = 7;
     private static final int HTTP_OK = 200;
     private static final String STATUS = "grpc-status";
@@ -27,14 +26,14 @@ final class TransportErrors {
         int code = response.statusCode();
         if (code != HTTP_OK) {
             return new EtcdException(
-                    GrpcStatus.fromHttpStatusCode(code).code,
+                    io.vertx.grpc.common.GrpcStatus.fromHttpStatusCode(code).code,
                     "unexpected HTTP status code received from server: " + code + " (" + response.statusMessage()
                             + ")");
         }
         String type = response.getHeader("content-type");
         return type != null && type.startsWith("application/grpc")
                 ? null
-                : new EtcdException(UNKNOWN, "unexpected content-type received from server: " + type);
+                : new EtcdException(GrpcStatus.UNKNOWN, "unexpected content-type received from server: " + type);
     }
 
     /** The status of a completed response; null if it is OK. Keeps the server's message unchanged. */
@@ -46,7 +45,7 @@ final class TransportErrors {
         }
         String message = from.get("grpc-message");
         return new EtcdException(
-                code != null && code.matches("\\d{1,9}") ? Integer.parseInt(code) : UNKNOWN,
+                code != null && code.matches("\\d{1,9}") ? Integer.parseInt(code) : GrpcStatus.UNKNOWN,
                 message == null ? "" : StatusMessage.decode(message));
     }
 

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.client;
 
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Future;
@@ -9,8 +10,6 @@ import org.jspecify.annotations.Nullable;
 
 /** One unary call. Completes exactly once, at its deadline at the latest. */
 final class UnaryCall implements GrpcCall.Listener {
-    private static final int INTERNAL = 13;
-    private static final int UNKNOWN = 2;
 
     private final Vertx vertx;
     private final EndpointClient client;
@@ -74,7 +73,7 @@ final class UnaryCall implements GrpcCall.Listener {
         if (status != null) {
             fail(status);
         } else if (message == null) {
-            fail(new EtcdException(INTERNAL, "grpc: response without a message"));
+            fail(new EtcdException(GrpcStatus.INTERNAL, "grpc: response without a message"));
         } else if (end()) {
             outcome.complete(message);
         }
@@ -88,7 +87,8 @@ final class UnaryCall implements GrpcCall.Listener {
             fail(EtcdError.TIMEOUT_CONNECTION_LOST.exception());
         } else {
             fail(new EtcdException(
-                    UNKNOWN, "rollcall: endpoint " + client.endpoint() + ": " + TransportErrors.reason(cause)));
+                    GrpcStatus.UNKNOWN,
+                    "rollcall: endpoint " + client.endpoint() + ": " + TransportErrors.reason(cause)));
         }
     }
 

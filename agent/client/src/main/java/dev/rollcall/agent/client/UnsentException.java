@@ -1,10 +1,10 @@
 package dev.rollcall.agent.client;
 
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
 
 /** A call that certainly had no effect, so that even a write can be retried at another endpoint. */
 final class UnsentException extends RuntimeException {
-    static final int UNAVAILABLE = 14;
 
     private final EtcdException status;
 
@@ -14,7 +14,7 @@ final class UnsentException extends RuntimeException {
      * @param reason short reason, printed after the endpoint's name
      */
     UnsentException(String reason) {
-        this(reason, new EtcdException(UNAVAILABLE, "rollcall: " + reason));
+        this(reason, new EtcdException(GrpcStatus.UNAVAILABLE, "rollcall: " + reason));
     }
 
     /**

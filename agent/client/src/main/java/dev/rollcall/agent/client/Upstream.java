@@ -1,5 +1,6 @@
 package dev.rollcall.agent.client;
 
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
@@ -48,7 +49,6 @@ public final class Upstream implements Backend {
     /** Far more than the members of a cluster. */
     private static final int MAX_ENDPOINTS = 32;
 
-    private static final int DEADLINE_EXCEEDED = 4;
     private static final long NO_TIMER = -1;
 
     private final Vertx vertx;
@@ -322,7 +322,7 @@ public final class Upstream implements Backend {
                 return Future.succeededFuture(new ClientStream.Opened(client, request));
             }
             if (cause instanceof UnsentException unsent) {
-                if (unsent.status().code() != UnsentException.UNAVAILABLE) {
+                if (unsent.status().code() != GrpcStatus.UNAVAILABLE) {
                     return Future.failedFuture(unsent.status());
                 }
                 set.markUnavailable(client, unsent.reason());
@@ -333,7 +333,7 @@ public final class Upstream implements Backend {
     }
 
     private EtcdException unreachable() {
-        return new EtcdException(UnsentException.UNAVAILABLE, "rollcall: no endpoint available: " + set.describe());
+        return new EtcdException(GrpcStatus.UNAVAILABLE, "rollcall: no endpoint available: " + set.describe());
     }
 
     /** Probes unresponsive endpoints and disconnects those that fail the probe. */
@@ -479,7 +479,7 @@ public final class Upstream implements Backend {
                 // It may have been too short, so it says nothing about the endpoint.
                 outcome.tryFail(cause instanceof UnsentException ? deadlineExceeded() : cause);
             } else if (cause instanceof UnsentException unsent) {
-                if (unsent.status().code() == UnsentException.UNAVAILABLE) {
+                if (unsent.status().code() == GrpcStatus.UNAVAILABLE) {
                     set.markUnavailable(client, unsent.reason());
                 } else {
                     lastError = unsent.status();
@@ -502,11 +502,11 @@ public final class Upstream implements Backend {
         }
 
         private static EtcdException deadlineExceeded() {
-            return new EtcdException(DEADLINE_EXCEEDED, "context deadline exceeded");
+            return new EtcdException(GrpcStatus.DEADLINE_EXCEEDED, "context deadline exceeded");
         }
 
         private boolean isRetriable(EtcdException error) {
-            return error.code() == UnsentException.UNAVAILABLE || isRefusal(error);
+            return error.code() == GrpcStatus.UNAVAILABLE || isRefusal(error);
         }
 
         /** A learner rejects a request before executing it, so that even a write can be retried. */

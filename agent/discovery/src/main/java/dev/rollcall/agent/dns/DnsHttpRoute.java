@@ -1,5 +1,6 @@
 package dev.rollcall.agent.dns;
 
+import dev.rollcall.agent.http.AllowedMethods;
 import dev.rollcall.agent.http.Problem;
 import dev.rollcall.registry.dns.DnsQuery;
 import dev.rollcall.registry.dns.DnsResponse;
@@ -38,10 +39,7 @@ public final class DnsHttpRoute {
                 .failureHandler(DnsHttpRoute::fail)
                 .handler(BodyHandler.create(false).setBodyLimit(DnsQuery.MAX_BYTES))
                 .handler(this::post);
-        router.route(PATH).handler(context -> {
-            context.response().putHeader(HttpHeaders.ALLOW, "GET, HEAD, POST");
-            new Problem(405, "use GET or POST").send(context);
-        });
+        router.route(PATH).handler(AllowedMethods.refuse("GET, HEAD, POST", Problem::send));
     }
 
     private void get(RoutingContext context) {

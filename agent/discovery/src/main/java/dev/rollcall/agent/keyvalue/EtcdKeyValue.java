@@ -2,6 +2,7 @@ package dev.rollcall.agent.keyvalue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.EtcdSource;
@@ -27,7 +28,6 @@ import java.util.function.Supplier;
 
 /** Implements the registry's {@link KeyValue} port with an etcd client, of the local member or of an upstream. */
 public final class EtcdKeyValue implements KeyValue {
-    private static final int INTERNAL = 13;
 
     private final EtcdClient client;
     private final Supplier<Future<Long>> dataAgeMs;
@@ -159,7 +159,7 @@ public final class EtcdKeyValue implements KeyValue {
         }
         if (cause instanceof InvalidProtocolBufferException) {
             String text = "invalid response: " + cause.getMessage();
-            return new KeyValueException(INTERNAL, text, new EtcdException(INTERNAL, text));
+            return new KeyValueException(GrpcStatus.INTERNAL, text, new EtcdException(GrpcStatus.INTERNAL, text));
         }
         return cause;
     }

@@ -124,7 +124,7 @@ public final class KeyMirror<C> {
     private boolean verified;
     private boolean closed;
     private volatile long currentNanos;
-    private volatile @Nullable String failure;
+    private volatile @Nullable Throwable failure;
 
     private KeyMirror(
             Mode mode, EventLoop loop, KeySource<C> source, Listener<C> listener, @Nullable Supplier<Load<C>> loads) {
@@ -201,7 +201,7 @@ public final class KeyMirror<C> {
     }
 
     /** Returns why the store cannot be followed; null if it can, or if only a watch has ended. Thread-safe. */
-    public @Nullable String failure() {
+    public @Nullable Throwable failure() {
         return failure;
     }
 
@@ -269,7 +269,7 @@ public final class KeyMirror<C> {
                     if (verified && elapsedMs(openedNanos) > STABLE_WATCH_MS) {
                         backoff.reset();
                     }
-                    failed(cause, verified ? null : String.valueOf(cause.getMessage()));
+                    failed(cause, !verified);
                 });
             }
         });
@@ -405,12 +405,12 @@ public final class KeyMirror<C> {
     }
 
     private void retry(Throwable cause) {
-        failed(cause, String.valueOf(cause.getMessage()));
+        failed(cause, true);
     }
 
-    private void failed(Throwable cause, @Nullable String text) {
+    private void failed(Throwable cause, boolean reported) {
         abandon();
-        failure = text;
+        failure = reported ? cause : null;
         schedule(backoff.nextDelayMs(), this::resume);
         if (cause instanceof HistoryLostException) {
             revision = 0;

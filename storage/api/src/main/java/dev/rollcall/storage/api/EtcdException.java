@@ -25,4 +25,14 @@ public final class EtcdException extends dev.rollcall.storage.error.EtcdExceptio
     public String text() {
         return super.text();
     }
+
+    /** Returns an exception with the status RESOURCE_EXHAUSTED. */
+    public static EtcdException exhausted(String message) {
+        return new EtcdException(EtcdError.NO_SPACE.code(), message);
+    }
+
+    /** Returns an exception with the status UNIMPLEMENTED. */
+    public static EtcdException unimplemented(String message) {
+        return new EtcdException(12, message);
+    }
 }

@@ -3,6 +3,7 @@ package dev.rollcall.agent.etcd.concurrency;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
@@ -39,8 +40,6 @@ final class CallerStore {
     private static final long LEASE_SECONDS = 60;
     private static final long FIRST_BACKOFF_MS = 20;
     private static final long MAX_BACKOFF_MS = 2_000;
-    private static final int UNKNOWN = 2;
-    private static final int UNAVAILABLE = 14;
 
     private final Vertx vertx;
     private final Backend backend;
@@ -57,7 +56,7 @@ final class CallerStore {
 
     /** The error for the client. etcd sends all errors of these services with the code UNKNOWN. */
     static EtcdException asUnknown(Throwable error) {
-        return new EtcdException(UNKNOWN, String.valueOf(error.getMessage()));
+        return new EtcdException(GrpcStatus.UNKNOWN, String.valueOf(error.getMessage()));
     }
 
     /** Returns the lease of a request, or a new one if the request has none. The new one is not renewed. */
@@ -142,7 +141,7 @@ final class CallerStore {
      * @param failed called if the failure is permanent
      */
     void retry(Throwable cause, Runnable step, Consumer<Throwable> failed) {
-        if (cause instanceof EtcdException error && error.code() == UNAVAILABLE) {
+        if (cause instanceof EtcdException error && error.code() == GrpcStatus.UNAVAILABLE) {
             retryTimer = vertx.setTimer(backoff.nextDelayMs(), id -> step.run());
         } else {
             failed.accept(cause);

@@ -2,6 +2,7 @@ package dev.rollcall.agent.etcd.concurrency;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
@@ -32,8 +33,6 @@ import java.util.List;
  * <p>A call that fails or is cancelled deletes its key.
  */
 final class QueueCall implements StreamCall {
-    private static final int INTERNAL = 13;
-    private static final int UNKNOWN = 2;
 
     private final EtcdMethod method;
     private final CallerStore store;
@@ -75,7 +74,7 @@ final class QueueCall implements StreamCall {
     @Override
     public void halfClose() {
         if (!begun) {
-            fail(new EtcdException(INTERNAL, "grpc: the call ended without a request message"));
+            fail(new EtcdException(GrpcStatus.INTERNAL, "grpc: the call ended without a request message"));
         }
     }
 
@@ -181,7 +180,7 @@ final class QueueCall implements StreamCall {
                                 succeed(own.getHeader());
                             } else {
                                 fail(new EtcdException(
-                                        UNKNOWN,
+                                        GrpcStatus.UNKNOWN,
                                         method == EtcdMethod.LOCK
                                                 ? "mutex: session is expired"
                                                 : ShortCalls.NOT_LEADER));

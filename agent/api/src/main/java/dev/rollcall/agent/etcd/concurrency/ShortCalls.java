@@ -1,6 +1,7 @@
 package dev.rollcall.agent.etcd.concurrency;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.storage.api.EtcdException;
@@ -23,7 +24,6 @@ final class ShortCalls {
     static final String NOT_LEADER = "election: not leader";
     private static final String NO_LEADER = "election: no leader";
     private static final String MISSING_LEADER = "\"leader\" field must be provided";
-    private static final int UNKNOWN = 2;
 
     private final CallerStore store;
 
@@ -53,7 +53,7 @@ final class ShortCalls {
         return store.range(CallerStore.byCreation(CallerStore.prefix(request.getName()), SortOrder.ASCEND))
                 .map(found -> {
                     if (found.getKvsCount() == 0) {
-                        throw new EtcdException(UNKNOWN, NO_LEADER);
+                        throw new EtcdException(GrpcStatus.UNKNOWN, NO_LEADER);
                     }
                     return LeaderResponse.newBuilder()
                             .setHeader(found.getHeader())
@@ -65,7 +65,7 @@ final class ShortCalls {
 
     private Future<byte[]> proclaim(ProclaimRequest request) {
         if (!request.hasLeader()) {
-            return Future.failedFuture(new EtcdException(UNKNOWN, MISSING_LEADER));
+            return Future.failedFuture(new EtcdException(GrpcStatus.UNKNOWN, MISSING_LEADER));
         }
         LeaderKey leader = request.getLeader();
         return store.lease(leader.getLease())
@@ -82,7 +82,7 @@ final class ShortCalls {
                         .addSuccess(CallerStore.put(key, value, lease)))
                 .map(response -> {
                     if (!response.getSucceeded()) {
-                        throw new EtcdException(UNKNOWN, NOT_LEADER);
+                        throw new EtcdException(GrpcStatus.UNKNOWN, NOT_LEADER);
                     }
                     return response.getHeader();
                 });
@@ -90,7 +90,7 @@ final class ShortCalls {
 
     private Future<byte[]> resign(ResignRequest request) {
         if (!request.hasLeader()) {
-            return Future.failedFuture(new EtcdException(UNKNOWN, MISSING_LEADER));
+            return Future.failedFuture(new EtcdException(GrpcStatus.UNKNOWN, MISSING_LEADER));
         }
         LeaderKey leader = request.getLeader();
         return store.deleteIfCreatedAt(leader.getKey(), leader.getRev())

@@ -10,10 +10,6 @@ import io.vertx.ext.web.RoutingContext;
 
 /** Error responses of the gateway: a gRPC status as JSON. */
 final class GatewayErrors {
-    private static final int ABORTED = 10;
-    private static final int ALREADY_EXISTS = 6;
-    private static final int FAILED_PRECONDITION = 9;
-    private static final int OUT_OF_RANGE = 11;
 
     private GatewayErrors() {}
 
@@ -62,10 +58,10 @@ final class GatewayErrors {
     static int httpStatus(int code) {
         return switch (code) {
             case GrpcStatus.CANCELLED -> 499;
-            case GrpcStatus.INVALID_ARGUMENT, FAILED_PRECONDITION, OUT_OF_RANGE -> 400;
+            case GrpcStatus.INVALID_ARGUMENT, GrpcStatus.FAILED_PRECONDITION, GrpcStatus.OUT_OF_RANGE -> 400;
             case GrpcStatus.DEADLINE_EXCEEDED -> 504;
             case GrpcStatus.NOT_FOUND -> 404;
-            case ALREADY_EXISTS, ABORTED -> 409;
+            case GrpcStatus.ALREADY_EXISTS, GrpcStatus.ABORTED -> 409;
             case GrpcStatus.PERMISSION_DENIED -> 403;
             case GrpcStatus.RESOURCE_EXHAUSTED -> 429;
             case GrpcStatus.UNIMPLEMENTED -> 501;

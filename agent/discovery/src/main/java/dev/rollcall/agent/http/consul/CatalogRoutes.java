@@ -1,6 +1,7 @@
 package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.agent.http.ListResponses;
+import dev.rollcall.agent.http.Parameters;
 import dev.rollcall.agent.http.consul.TableQueries.Elements;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.registry.dns.DerivedLabel;
@@ -16,7 +17,6 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.SortedMap;
@@ -169,13 +169,7 @@ final class CatalogRoutes {
     /** Instances of one service with their health checks. */
     void health(RoutingContext context) {
         String name = DerivedLabel.of(context.pathParam("name"));
-        String passing = context.request().getParam("passing");
-        if (passing != null
-                && !List.of("", "true", "false", "1", "0", "t", "f").contains(passing.toLowerCase(Locale.ROOT))) {
-            ConsulResponse.error(context, 400, "Invalid value for ?passing: use true or false");
-            return;
-        }
-        boolean onlyPassing = passing != null && !List.of("false", "0", "f").contains(passing.toLowerCase(Locale.ROOT));
+        boolean onlyPassing = Parameters.flag(context, "passing");
         Predicate<ServiceEntry> selected = tags(context).and(nodeMeta(context));
         queries.list(
                 context,

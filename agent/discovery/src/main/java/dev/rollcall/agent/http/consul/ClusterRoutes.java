@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.consul;
 
+import dev.rollcall.agent.base.Booleans;
 import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.http.consul.TableQueries.Elements;
@@ -13,7 +14,6 @@ import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -73,8 +73,8 @@ final class ClusterRoutes {
 
     /** The members of the cluster, and the agents that have registered services. */
     void members(RoutingContext context) {
-        boolean onlyServers = List.of("1", "t", "true")
-                .contains(context.request().getParam("wan", "").toLowerCase(Locale.ROOT));
+        boolean onlyServers =
+                Boolean.TRUE.equals(Booleans.parse(context.request().getParam("wan", "")));
         members(context, members -> {
             List<JsonObject> all = new ArrayList<>();
             TreeSet<String> listed = new TreeSet<>();

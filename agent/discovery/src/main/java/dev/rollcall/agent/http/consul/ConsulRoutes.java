@@ -1,6 +1,7 @@
 package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.agent.catalog.Catalog;
+import dev.rollcall.agent.http.AllowedMethods;
 import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.body.BodyMemory;
@@ -12,7 +13,6 @@ import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.consul.common.WaitingRequests;
 import dev.rollcall.registry.Registry;
 import io.vertx.core.Handler;
-import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
@@ -142,7 +142,7 @@ public final class ConsulRoutes {
                 .handler(CommonParameters::check)
                 .handler(JsonBody.reader(bodies))
                 .handler(handler);
-        route(router, path).handler(context -> refuseMethod(context, "OPTIONS,PUT"));
+        route(router, path).handler(AllowedMethods.refuse("OPTIONS,PUT", ConsulResponse::error));
     }
 
     private static void get(Router router, String path, Handler<RoutingContext> handler) {
@@ -152,7 +152,7 @@ public final class ConsulRoutes {
                 .failureHandler(context -> ConsulErrors.send(context, MAX_BODY_BYTES))
                 .handler(CommonParameters::check)
                 .handler(handler);
-        route(router, path).handler(context -> refuseMethod(context, "OPTIONS,GET"));
+        route(router, path).handler(AllowedMethods.refuse("OPTIONS,GET", ConsulResponse::error));
     }
 
     /** Creates a route. A parameter at the end of the path can contain slashes, which Consul's Go client does not escape. */
@@ -161,16 +161,6 @@ public final class ConsulRoutes {
         return parameter < 0
                 ? router.route(path)
                 : router.routeWithRegex(path.substring(0, parameter) + "(?<" + path.substring(parameter + 1) + ">.*)");
-    }
-
-    private static void refuseMethod(RoutingContext context, String allowed) {
-        context.response().putHeader(HttpHeaders.ALLOW, allowed);
-        boolean options = context.request().method().equals(HttpMethod.OPTIONS);
-        if (options) {
-            context.response().end();
-        } else {
-            ConsulResponse.error(context, 405, "method " + context.request().method() + " not allowed: use " + allowed);
-        }
     }
 
     private static void refuse(RoutingContext context, String path) {

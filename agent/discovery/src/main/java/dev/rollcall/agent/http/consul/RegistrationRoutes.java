@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.consul;
 
+import dev.rollcall.agent.http.Parameters;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.check.CheckView;
@@ -53,7 +54,7 @@ final class RegistrationRoutes {
     void register(RoutingContext context) {
         run(context, () -> {
             ServiceDefinition definition = ServiceBody.parse(JsonBody.of(context), agent);
-            boolean replace = flag(context, "replace-existing-checks");
+            boolean replace = Parameters.flag(context, "replace-existing-checks");
             String label = Objects.requireNonNull(definition.id());
             return requireNotConfigured(label)
                     .compose(ignored -> services.register(definition, !replace))
@@ -232,19 +233,7 @@ final class RegistrationRoutes {
         if (context.request().getParam(name, "").isEmpty()) {
             throw new InvalidServiceException("Missing value for " + name);
         }
-        return flag(context, name);
-    }
-
-    private static boolean flag(RoutingContext context, String name) {
-        String value = context.request().getParam(name);
-        if (value == null) {
-            return false;
-        }
-        return switch (value) {
-            case "", "1", "t", "T", "true", "TRUE", "True" -> true;
-            case "0", "f", "F", "false", "FALSE", "False" -> false;
-            default -> throw new InvalidServiceException("Invalid value for " + name + ": use true or false");
-        };
+        return Parameters.flag(context, name);
     }
 
     /** Runs a change and sends an empty response or an error. */

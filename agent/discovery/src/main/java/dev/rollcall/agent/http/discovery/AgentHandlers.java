@@ -1,6 +1,7 @@
 package dev.rollcall.agent.http.discovery;
 
 import dev.rollcall.agent.catalog.Catalog;
+import dev.rollcall.agent.http.Parameters;
 import dev.rollcall.agent.http.Problem;
 import dev.rollcall.registry.local.DrainCancelledException;
 import dev.rollcall.registry.local.LocalServices;
@@ -43,8 +44,8 @@ final class AgentHandlers {
 
     void drain(RoutingContext context, Buffer received) {
         JsonObject body = parse(context, received);
-        Boolean wait = body == null ? null : DiscoveryRoutes.flag(context, "wait");
-        if (body == null || wait == null) {
+        boolean wait = Parameters.flag(context, "wait");
+        if (body == null) {
             return;
         }
         String service = body.getString("service");

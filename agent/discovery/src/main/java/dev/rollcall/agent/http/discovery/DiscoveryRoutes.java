@@ -4,13 +4,14 @@ import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.catalog.CatalogException;
 import dev.rollcall.agent.catalog.Selection;
 import dev.rollcall.agent.catalog.filter.FilterException;
+import dev.rollcall.agent.http.AllowedMethods;
 import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.ListResponses;
+import dev.rollcall.agent.http.Parameters;
 import dev.rollcall.agent.http.Problem;
 import dev.rollcall.agent.http.RequestFailures;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
-import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.dns.DnsAnswer;
 import dev.rollcall.registry.dns.DnsResolver;
@@ -137,10 +138,10 @@ public final class DiscoveryRoutes {
         for (String path : new String[] {
             "/v1/services", "/v1/services/:name", "/v1/instances", "/v1/prometheus/targets", "/v1/agent", "/resolve"
         }) {
-            router.route(path).handler(context -> refuseMethod(context, "GET, HEAD"));
+            router.route(path).handler(AllowedMethods.refuse("GET, HEAD", Problem::send));
         }
         for (String path : new String[] {"/v1/agent/drain", CONFIRM}) {
-            router.route(path).handler(context -> refuseMethod(context, "POST"));
+            router.route(path).handler(AllowedMethods.refuse("POST", Problem::send));
         }
     }
 
@@ -148,7 +149,7 @@ public final class DiscoveryRoutes {
     private static Route post(Router router, String path) {
         return router.route(HttpMethod.POST, path)
                 .failureHandler(DiscoveryRoutes::fail)
-                .handler(new CrossOriginFilter(DiscoveryRoutes::sendProblem));
+                .handler(new CrossOriginFilter(Problem::send));
     }
 
     private void withBody(RoutingContext context, Handler<Buffer> handler) {
@@ -156,13 +157,7 @@ public final class DiscoveryRoutes {
                     handler.handle(Buffer.buffer(body));
                     return Future.succeededFuture();
                 })
-                .onFailure(cause -> {
-                    if (cause instanceof RejectedException rejected) {
-                        sendProblem(context, rejected.status(), String.valueOf(rejected.getMessage()));
-                    } else {
-                        context.fail(cause);
-                    }
-                });
+                .onFailure(context::fail);
     }
 
     static Route get(Router router, String path) {
@@ -259,10 +254,7 @@ public final class DiscoveryRoutes {
                     .send(context);
             return;
         }
-        Boolean all = flag(context, "all");
-        if (all == null) {
-            return;
-        }
+        boolean all = Parameters.flag(context, "all");
         if (isStream(context)) {
             stream(
                     context,
@@ -393,27 +385,7 @@ public final class DiscoveryRoutes {
                 .putHeader(HttpHeaders.CACHE_CONTROL, "no-store");
     }
 
-    /** Parses a boolean parameter. If it is invalid, sends the error response and returns null. */
-    static @Nullable Boolean flag(RoutingContext context, String name) {
-        String value = context.request().getParam(name, "false");
-        if (value.equals("true") || value.equals("false")) {
-            return value.equals("true");
-        }
-        Problem.badRequest("invalid value " + name + "=" + value + ": use true or false")
-                .send(context);
-        return null;
-    }
-
-    static void refuseMethod(RoutingContext context, String allowed) {
-        context.response().putHeader(HttpHeaders.ALLOW, allowed);
-        new Problem(405, "use " + allowed.replace(", ", " or ")).send(context);
-    }
-
     private static void fail(RoutingContext context) {
-        RequestFailures.respond(context, AgentHandlers.MAX_BODY_BYTES, DiscoveryRoutes::sendProblem);
-    }
-
-    private static void sendProblem(RoutingContext context, int status, String text) {
-        new Problem(status, text).send(context);
+        RequestFailures.respond(context, AgentHandlers.MAX_BODY_BYTES, Problem::send);
     }
 }

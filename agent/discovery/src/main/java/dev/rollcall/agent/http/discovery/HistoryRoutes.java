@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.discovery;
 
+import dev.rollcall.agent.http.AllowedMethods;
 import dev.rollcall.agent.http.Problem;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.registry.history.HistoryEvent;
@@ -45,7 +46,7 @@ public final class HistoryRoutes {
     public void mountOn(Router router) {
         for (String path : new String[] {"/v1/services/:name/history", "/v1/history"}) {
             DiscoveryRoutes.get(router, path).handler(this::history);
-            router.route(path).handler(context -> DiscoveryRoutes.refuseMethod(context, "GET, HEAD"));
+            router.route(path).handler(AllowedMethods.refuse("GET, HEAD", Problem::send));
         }
     }
 

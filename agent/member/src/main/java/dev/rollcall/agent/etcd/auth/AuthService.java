@@ -3,6 +3,7 @@ package dev.rollcall.agent.etcd.auth;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
@@ -51,8 +52,6 @@ import java.util.stream.Collectors;
 
 /** The Auth service. Passwords are hashed before they reach the log. */
 public final class AuthService {
-    private static final int UNKNOWN = 2;
-    private static final int FAILED_PRECONDITION = 9;
     private static final long SUPPORT_CHECK_MS = 50;
     private static final long SUPPORT_WAIT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -143,7 +142,7 @@ public final class AuthService {
         if (System.nanoTime() - sinceNanos > SUPPORT_WAIT_NANOS) {
             String members = missing.stream().map(Long::toHexString).collect(Collectors.joining(", "));
             throw new EtcdException(
-                    FAILED_PRECONDITION,
+                    GrpcStatus.FAILED_PRECONDITION,
                     "rollcall: the first user or role needs all members to run, with this version: start or upgrade member "
                             + members);
         }
@@ -176,7 +175,7 @@ public final class AuthService {
         try {
             return new String(Base64.getDecoder().decode(hash), StandardCharsets.US_ASCII);
         } catch (IllegalArgumentException e) {
-            throw new EtcdException(UNKNOWN, NO_PASSWORD);
+            throw new EtcdException(GrpcStatus.UNKNOWN, NO_PASSWORD);
         }
     }
 
@@ -270,7 +269,7 @@ public final class AuthService {
         }
         User user = state.user(request.getName());
         if (user != null && user.getOptions().getNoPassword()) {
-            throw new EtcdException(UNKNOWN, NO_PASSWORD);
+            throw new EtcdException(GrpcStatus.UNKNOWN, NO_PASSWORD);
         }
         Future<Boolean> matches = user == null
                 ? passwords.matchesNothing(request.getPassword())

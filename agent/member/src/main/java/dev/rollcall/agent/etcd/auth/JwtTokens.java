@@ -1,5 +1,6 @@
 package dev.rollcall.agent.etcd.auth;
 
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.base.WatchedFile;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.member.api.MemberConfig;
@@ -35,7 +36,6 @@ import org.slf4j.LoggerFactory;
  */
 final class JwtTokens implements Tokens {
     private static final Logger log = LoggerFactory.getLogger(JwtTokens.class);
-    private static final int UNKNOWN = 2;
     private static final String USER = "username";
     private static final String REVISION = "revision";
     private static final byte[] NO_FILE = new byte[0];
@@ -155,7 +155,8 @@ final class JwtTokens implements Tokens {
     public Future<String> issue(String user, CallContext context) {
         Key signingKey = keys().signing();
         return signingKey == null
-                ? Future.failedFuture(new EtcdException(UNKNOWN, "auth: token signing attempted with verify-only key"))
+                ? Future.failedFuture(
+                        new EtcdException(GrpcStatus.UNKNOWN, "auth: token signing attempted with verify-only key"))
                 : Future.succeededFuture(sign(user, signingKey));
     }
 

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.etcd.auth;
 
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.etcd.common.ReadWorkers;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Future;
@@ -12,7 +13,6 @@ final class Passwords {
     /** bcrypt ignores further bytes. Go's implementation refuses to hash them. */
     private static final int PASSWORD_BYTES_MAX = 72;
 
-    private static final int UNKNOWN = 2;
     private static final int SALT_BYTES = 16;
 
     private final ReadWorkers workers;
@@ -37,7 +37,7 @@ final class Passwords {
     Future<String> hash(String password) {
         byte[] bytes = password.getBytes(StandardCharsets.UTF_8);
         if (bytes.length > PASSWORD_BYTES_MAX) {
-            throw new EtcdException(UNKNOWN, "bcrypt: password length exceeds 72 bytes");
+            throw new EtcdException(GrpcStatus.UNKNOWN, "bcrypt: password length exceeds 72 bytes");
         }
         byte[] salt = new byte[SALT_BYTES];
         random.nextBytes(salt);

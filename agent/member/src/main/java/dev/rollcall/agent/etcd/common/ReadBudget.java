@@ -1,5 +1,6 @@
 package dev.rollcall.agent.etcd.common;
 
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.mvcc.ResponseSizeCheck;
@@ -7,7 +8,6 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Memory budget for all large responses while they are built. Any thread. */
 public final class ReadBudget {
-    private static final int RESOURCE_EXHAUSTED = 8;
     /**
      * Step in which responses reserve memory. A response within the first step is never refused, because only few are
      * built at a time.
@@ -63,12 +63,12 @@ public final class ReadBudget {
      * use.
      */
     public static boolean isTooLarge(EtcdException failure) {
-        return failure.code() == RESOURCE_EXHAUSTED;
+        return failure.code() == GrpcStatus.RESOURCE_EXHAUSTED;
     }
 
     private EtcdException tooLarge() {
         return new EtcdException(
-                RESOURCE_EXHAUSTED,
+                GrpcStatus.RESOURCE_EXHAUSTED,
                 "rollcall: the response is larger than " + maxBytes / 2
                         + " bytes: read it in parts with a limit, or start the member with a larger heap");
     }

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.etcd.maintenance;
 
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.call.CallContext;
@@ -55,8 +56,6 @@ public final class MaintenanceService {
     private static final long NEVER_COMPACTED = -1;
     /** CRC-32C of the name of etcd's bucket, "key". */
     private static final int EMPTY_STORE_HASH = 1_084_519_789;
-
-    private static final int FAILED_PRECONDITION = 9;
 
     /** A version, with or without its patch level. */
     private static final Pattern VERSION = Pattern.compile("(\\d+\\.\\d+)(\\.\\d+([-+][0-9A-Za-z.+-]+)?)?");
@@ -229,7 +228,7 @@ public final class MaintenanceService {
             if (!target.group(1).equals(Version.ETCD_BEFORE)) {
                 throw EtcdError.INVALID_DOWNGRADE_TARGET_VERSION.exception();
             }
-            throw new EtcdException(FAILED_PRECONDITION, NO_DOWNGRADE);
+            throw new EtcdException(GrpcStatus.FAILED_PRECONDITION, NO_DOWNGRADE);
         }
         String version = Version.ETCD_CLUSTER.substring(0, Version.ETCD_CLUSTER.lastIndexOf('.'));
         return Future.succeededFuture(headers.response(

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.member.consensus;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.member.api.MemberEvents;
 import dev.rollcall.raft.core.ChangeResult;
 import dev.rollcall.raft.core.MembershipChange;
@@ -15,7 +16,6 @@ import dev.rollcall.storage.apply.CommandKind;
 
 /** Checks and proposes membership changes on the leader. Runs on the raft thread. */
 public final class MemberChanges {
-    private static final int INTERNAL = 13;
 
     private final ChangeChecks checks;
     private final MemberEvents events;
@@ -41,7 +41,8 @@ public final class MemberChanges {
         } catch (EtcdException refusal) {
             return ProposalResult.refused(refusal);
         } catch (InvalidProtocolBufferException e) {
-            return ProposalResult.refused(new EtcdException(INTERNAL, "rollcall: invalid body of " + command.kind()));
+            return ProposalResult.refused(
+                    new EtcdException(GrpcStatus.INTERNAL, "rollcall: invalid body of " + command.kind()));
         }
         ChangeResult result = leader.proposeChange(change, command.encode());
         return switch (result.reason()) {

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.member.disk;
 
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.member.api.MemberEvents;
 import dev.rollcall.agent.member.api.StateSnapshots;
 import dev.rollcall.storage.api.EtcdException;
@@ -17,7 +18,6 @@ import java.util.function.Function;
 
 /** {@link StateSnapshots} of the local member. */
 public final class LocalStateSnapshots implements StateSnapshots {
-    private static final int UNAVAILABLE = 14;
 
     private final Vertx vertx;
     private final SqliteSnapshots snapshots;
@@ -62,7 +62,7 @@ public final class LocalStateSnapshots implements StateSnapshots {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
         return cause instanceof IOException || cause instanceof DamagedFileException
-                ? new EtcdException(UNAVAILABLE, "rollcall: " + what + " failed: " + cause.getMessage())
+                ? new EtcdException(GrpcStatus.UNAVAILABLE, "rollcall: " + what + " failed: " + cause.getMessage())
                 : cause;
     }
 

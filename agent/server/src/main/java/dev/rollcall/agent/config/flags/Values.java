@@ -1,5 +1,6 @@
 package dev.rollcall.agent.config.flags;
 
+import dev.rollcall.agent.base.Booleans;
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.GoDuration;
 import dev.rollcall.agent.base.HttpUrl;
@@ -17,9 +18,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -31,11 +30,6 @@ final class Values {
     private static final int MAX_SOCKET_PATH_BYTES = 107;
 
     private static final int MAX_CA_FILE_MIB = 16;
-
-    /** The spellings of Go's flag package and of YAML 1.1. */
-    private static final Set<String> TRUE = Set.of("true", "t", "1", "yes", "y", "on");
-
-    private static final Set<String> FALSE = Set.of("false", "f", "0", "no", "n", "off");
 
     /** Templates such as Helm's write large numbers with an exponent, and exports write 8080.0. */
     private static final Pattern FLOATING = Pattern.compile("\\d(\\.\\d{1,20})?[eE]\\+?\\d{1,2}|\\d{1,20}\\.0");
@@ -158,14 +152,14 @@ final class Values {
 
     /** Parses a boolean in any of its usual spellings. */
     static boolean bool(String text) throws ConfigException {
-        if (!isFalse(text) && !TRUE.contains(text.strip().toLowerCase(Locale.ROOT))) {
+        if (Booleans.parseSetting(text) == null) {
             throw new ConfigException("'" + text + "' is neither true nor false");
         }
         return !isFalse(text);
     }
 
     static boolean isFalse(String text) {
-        return FALSE.contains(text.strip().toLowerCase(Locale.ROOT));
+        return Boolean.FALSE.equals(Booleans.parseSetting(text));
     }
 
     /** Reads a text file that takes effect only at the start, and adds it to the files whose changes are logged. */

@@ -3,6 +3,7 @@ package dev.rollcall.agent.http.consul.kv;
 import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.http.AllowedMethods;
 import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.consul.common.BlockingQueryLimit;
@@ -13,7 +14,6 @@ import dev.rollcall.agent.http.consul.kv.query.BlockingQueries;
 import dev.rollcall.agent.http.consul.kv.query.QueryRunner;
 import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Vertx;
-import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
@@ -173,15 +173,7 @@ public final class KvRoutes {
 
     private static void refuseOtherMethods(Router router, String path, HttpMethod... allowed) {
         String names = "OPTIONS," + Arrays.stream(allowed).map(HttpMethod::name).collect(Collectors.joining(","));
-        router.route(path).handler(context -> {
-            context.response().putHeader(HttpHeaders.ALLOW, names);
-            if (context.request().method().equals(HttpMethod.OPTIONS)) {
-                context.response().end();
-            } else {
-                ConsulResponse.error(
-                        context, 405, "method " + context.request().method() + " not allowed: use " + names);
-            }
-        });
+        router.route(path).handler(AllowedMethods.refuse(names, ConsulResponse::error));
     }
 
     private void refuseOtherDatacenters(RoutingContext context) {

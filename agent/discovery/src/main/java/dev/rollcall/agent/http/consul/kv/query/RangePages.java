@@ -1,6 +1,7 @@
 package dev.rollcall.agent.http.consul.kv.query;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
@@ -23,7 +24,6 @@ public final class RangePages {
 
     private static final int MAX_PAGE_KEYS_WITHOUT_VALUES = 1_000;
     private static final int PAGE_BYTES = 1 << 20;
-    private static final int RESOURCE_EXHAUSTED = 8;
 
     private final EtcdClient client;
     private final boolean keysOnly;
@@ -76,7 +76,7 @@ public final class RangePages {
             if (cause == null) {
                 return Future.succeededFuture(received(page));
             }
-            if (cause instanceof EtcdException error && error.code() == RESOURCE_EXHAUSTED && limit > 1) {
+            if (cause instanceof EtcdException error && error.code() == GrpcStatus.RESOURCE_EXHAUSTED && limit > 1) {
                 pageKeys = Math.max(1, limit / 8);
                 return next();
             }
