@@ -140,7 +140,7 @@ final class AutoRole implements AgentRole {
         @Override
         public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
             VoterRole own = member;
-            if (own != null && (own.isVoter() || context.forwarded() || isOwnStatus(method, context))) {
+            if (own != null && (own.isVoter() || context.forwarded() || isOwnStatus(method, request, context))) {
                 return own.backend().unary(method, request, context);
             }
             if (!context.forwarded()) {
@@ -164,8 +164,9 @@ final class AutoRole implements AgentRole {
                             : failure);
         }
 
-        private static boolean isOwnStatus(EtcdMethod method, CallContext context) {
-            return method == EtcdMethod.STATUS && !context.isInternal();
+        /** A request with content asks for a check of its caller, for which a member that is catching up lacks the users. */
+        private static boolean isOwnStatus(EtcdMethod method, byte[] request, CallContext context) {
+            return method == EtcdMethod.STATUS && request.length == 0 && !context.isInternal();
         }
 
         @Override

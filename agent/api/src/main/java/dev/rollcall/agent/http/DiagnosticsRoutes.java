@@ -1,10 +1,12 @@
 package dev.rollcall.agent.http;
 
+import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.storage.api.EtcdError;
-import dev.rollcall.storage.api.HashKVRequest;
+import dev.rollcall.storage.api.StatusRequest;
+import dev.rollcall.storage.api.StatusResponse;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.ext.web.Router;
@@ -24,15 +26,6 @@ import javax.management.ObjectName;
  */
 public final class DiagnosticsRoutes {
     private static final long CHECK_TIMEOUT_MS = 5_000;
-    private static final String BEARER = "Bearer ";
-
-    /**
-     * Only root may request a hash. For a revision that does not exist yet, nothing is hashed. One member responds alone, so
-     * this check also works without a quorum.
-     */
-    private static final byte[] HASH_OF_FUTURE_REVISION =
-            HashKVRequest.newBuilder().setRevision(Long.MAX_VALUE).build().toByteArray();
-
     /** The user in {@code http://user:password@host}. */
     private static final Pattern USER = Pattern.compile("(?<=://)[^/@\\s]*@");
     /** The parameters in {@code http://host/path?key=..}. Health checks may need such a key, and the log names their URLs. */
@@ -65,7 +58,7 @@ public final class DiagnosticsRoutes {
                     .send(context);
             return;
         }
-        requireRoot(context)
+        requireRoot(Caller.ofHttp(context.request()))
                 .compose(permitted -> context.vertx().executeBlocking(page, false))
                 .onComplete(done -> running.set(false))
                 .onSuccess(text -> context.response()
@@ -80,18 +73,18 @@ public final class DiagnosticsRoutes {
         return PARAMETERS.matcher(USER.matcher(text).replaceAll("(hidden)@")).replaceAll("$1(hidden)");
     }
 
-    private Future<Void> requireRoot(RoutingContext context) {
-        String header = context.request().getHeader(HttpHeaders.AUTHORIZATION);
-        String token = header != null && header.startsWith(BEARER) ? header.substring(BEARER.length()) : header;
-        CallContext call = new CallContext(
-                false, token, CHECK_TIMEOUT_MS, String.valueOf(context.request().remoteAddress()));
-        return backend.unary(EtcdMethod.HASH_KV, HASH_OF_FUTURE_REVISION, call)
-                .timeout(CHECK_TIMEOUT_MS, TimeUnit.MILLISECONDS)
-                .transform((hash, failure) -> failure == null
-                                || EtcdError.FUTURE_REVISION.matches(failure)
-                                || EtcdError.NOT_SUPPORTED_FOR_LEARNER.matches(failure)
-                        ? Future.succeededFuture()
-                        : Future.failedFuture(failure));
+    /** One member decides alone, so this works without a quorum. etcd ignores the question, but only its root may list roles. */
+    private Future<byte[]> requireRoot(Caller caller) {
+        CallContext call = new CallContext(caller, false, CHECK_TIMEOUT_MS);
+        return backend.unary(
+                        EtcdMethod.STATUS,
+                        StatusRequest.newBuilder().setRequireRoot(true).build().toByteArray(),
+                        call)
+                .compose(status ->
+                        Requests.parse(StatusResponse.parser(), status).getRootChecked()
+                                ? Future.succeededFuture(status)
+                                : backend.unary(EtcdMethod.ROLE_LIST, new byte[0], call))
+                .timeout(CHECK_TIMEOUT_MS, TimeUnit.MILLISECONDS);
     }
 
     private static void refuse(RoutingContext context, Throwable cause) {

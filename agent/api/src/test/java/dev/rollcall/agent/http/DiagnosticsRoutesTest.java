@@ -1,6 +1,7 @@
 package dev.rollcall.agent.http;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.call.Backend;
@@ -10,6 +11,7 @@ import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.StatusResponse;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -37,7 +39,9 @@ class DiagnosticsRoutesTest {
             @Override
             public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
                 token.set(String.valueOf(context.token()));
-                return check.future();
+                return method == EtcdMethod.ROLE_LIST
+                        ? Future.failedFuture(EtcdError.PERMISSION_DENIED.exception())
+                        : check.future();
             }
 
             @Override
@@ -58,7 +62,7 @@ class DiagnosticsRoutesTest {
 
     @Test
     void removesSecretsFromUrls() throws Exception {
-        check.fail(EtcdError.FUTURE_REVISION.exception());
+        check.complete(StatusResponse.newBuilder().setRootChecked(true).build().toByteArray());
         assertEquals(
                 "--join=http://(hidden)@n1:2379\n", server.get("/debug/config").body());
         assertEquals(
@@ -69,6 +73,7 @@ class DiagnosticsRoutesTest {
                 server.send("GET /debug/log HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer t.7\r\n")
                         .status());
         assertEquals("t.7", token.get());
+        assertTrue(server.get("/debug/threads").body().contains("vert.x-eventloop-thread"));
     }
 
     @ParameterizedTest
@@ -77,14 +82,13 @@ class DiagnosticsRoutesTest {
         "USER_EMPTY, 401",
         "INVALID_AUTH_TOKEN, 401",
         "AUTH_OLD_REVISION, 401",
-        "TIMEOUT, 503",
-        "NOT_SUPPORTED_FOR_LEARNER, 200"
+        "TIMEOUT, 503"
     })
     void requiresRoot(EtcdError error, int status) throws Exception {
         check.fail(error.exception());
         RouteTestServer.Response response = server.get("/debug/threads");
         assertEquals(status, response.status());
-        assertEquals(status == 200, response.body().contains("vert.x-eventloop-thread"), response.body());
+        assertFalse(response.body().contains("vert.x-eventloop-thread"), response.body());
     }
 
     @Test
@@ -100,8 +104,15 @@ class DiagnosticsRoutesTest {
         RouteTestServer.Response second = server.get("/debug/log");
         assertEquals(503, second.status());
         assertTrue(second.body().contains("try again"), second.body());
-        check.fail(EtcdError.FUTURE_REVISION.exception());
+        check.complete(StatusResponse.newBuilder().setRootChecked(true).build().toByteArray());
         assertEquals(200, first.join().status());
         assertEquals(200, server.get("/debug/log").status());
+    }
+
+    @Test
+    void asksAStoreThatIgnoresTheQuestionForItsRoles() throws Exception {
+        check.complete(StatusResponse.getDefaultInstance().toByteArray());
+
+        assertEquals(403, server.get("/debug/threads").status());
     }
 }

@@ -6,21 +6,10 @@ import org.jspecify.annotations.Nullable;
  * Metadata of a call.
  *
  * @param requireLeader metadata {@code hasleader: true}: fail instead of waiting if there is no leader
- * @param token metadata {@code token}; null if absent
  * @param timeoutMs time until the client's deadline; 0 if there is none
- * @param remote address of the client, for logs
- * @param commonName common name of the client's certificate if it was verified, otherwise null
- * @param forwarded whether another agent forwards the call for its client
  * @param cancellation tells when the client no longer waits
  */
-public record CallContext(
-        boolean requireLeader,
-        @Nullable String token,
-        long timeoutMs,
-        String remote,
-        @Nullable String commonName,
-        boolean forwarded,
-        Cancellation cancellation) {
+public record CallContext(Caller caller, boolean requireLeader, long timeoutMs, Cancellation cancellation) {
     /** Metadata key of {@link #requireLeader}. */
     public static final String REQUIRE_LEADER_KEY = "hasleader";
     /**
@@ -32,7 +21,28 @@ public record CallContext(
     public static final String TOKEN_KEY = "token";
 
     /** Context of calls by this process itself. */
-    public static final CallContext INTERNAL = new CallContext(false, null, 0, "internal");
+    public static final CallContext INTERNAL = internal(false, 0);
+
+    /** Context of a call that cannot be cancelled. */
+    public CallContext(Caller caller, boolean requireLeader, long timeoutMs) {
+        this(caller, requireLeader, timeoutMs, Cancellation.NEVER);
+    }
+
+    /** Context of a client's call, with the parts of its {@link Caller}. */
+    public CallContext(
+            boolean requireLeader,
+            @Nullable String token,
+            long timeoutMs,
+            String remote,
+            @Nullable String commonName,
+            boolean forwarded,
+            Cancellation cancellation) {
+        this(
+                new Caller(forwarded ? Caller.Kind.FORWARDED : Caller.Kind.CLIENT, remote, token, commonName),
+                requireLeader,
+                timeoutMs,
+                cancellation);
+    }
 
     /** Context of a call without a client certificate. */
     public CallContext(boolean requireLeader, @Nullable String token, long timeoutMs, String remote) {
@@ -58,11 +68,31 @@ public record CallContext(
 
     /** Context of a call by this process itself with a deadline. */
     public static CallContext internal(boolean requireLeader, long timeoutMs) {
-        return new CallContext(requireLeader, null, timeoutMs, INTERNAL.remote);
+        return new CallContext(Caller.AGENT, requireLeader, timeoutMs);
     }
 
     /** Whether this process itself made the call. */
     public boolean isInternal() {
-        return remote.equals(INTERNAL.remote);
+        return caller.kind() == Caller.Kind.AGENT;
+    }
+
+    /** Whether another agent forwards the call for its client. */
+    public boolean forwarded() {
+        return caller.kind() == Caller.Kind.FORWARDED;
+    }
+
+    /** See {@link Caller#token}. */
+    public @Nullable String token() {
+        return caller.token();
+    }
+
+    /** See {@link Caller#address}. */
+    public String remote() {
+        return caller.address();
+    }
+
+    /** See {@link Caller#commonName}. */
+    public @Nullable String commonName() {
+        return caller.commonName();
     }
 }

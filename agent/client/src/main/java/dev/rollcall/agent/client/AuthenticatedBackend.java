@@ -88,8 +88,7 @@ public final class AuthenticatedBackend implements Backend {
     }
 
     private static CallContext with(@Nullable String token, CallContext context) {
-        return new CallContext(
-                context.requireLeader(), token, context.timeoutMs(), context.remote(), context.commonName());
+        return new CallContext(context.caller().withToken(token), context.requireLeader(), context.timeoutMs());
     }
 
     /** Gets a new token, unless another call has replaced the refused one. Concurrent calls share a login. */

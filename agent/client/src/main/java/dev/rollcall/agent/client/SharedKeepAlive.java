@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * Confined to one event loop.
  */
 final class SharedKeepAlive {
-    private static final CallContext REQUIRE_LEADER = new CallContext(true, null, 0, "internal");
+    private static final CallContext REQUIRE_LEADER = CallContext.internal(true, 0);
     private static final int MAX_PENDING = 100_000;
     private static final long FIRST_BACKOFF_MS = 50;
     private static final long MAX_BACKOFF_MS = 2_000;

@@ -40,6 +40,7 @@ import dev.rollcall.storage.api.MemberRemoveRequest;
 import dev.rollcall.storage.api.MemberUpdateRequest;
 import dev.rollcall.storage.api.MoveLeaderRequest;
 import dev.rollcall.storage.api.RangeRequest;
+import dev.rollcall.storage.api.StatusRequest;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -183,7 +184,7 @@ public final class MemberBackend implements Backend, AutoCloseable {
     private Future<byte[]> call(EtcdMethod method, byte[] body, CallContext context) {
         checkAccess(method, context);
         if (method == EtcdMethod.STATUS) {
-            return maintenance.status();
+            return maintenance.status(Requests.parse(StatusRequest.parser(), body), context);
         }
         if (method == EtcdMethod.RANGE) {
             RangeRequest range = Requests.parse(RangeRequest.parser(), body);

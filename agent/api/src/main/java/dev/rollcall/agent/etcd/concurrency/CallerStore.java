@@ -131,7 +131,7 @@ final class CallerStore {
                 fromRevision);
         watch = opened;
         // A watch at a partitioned member would never end.
-        opened.begin(backend, keys, new CallContext(true, context.token(), 0, context.remote(), context.commonName()));
+        opened.begin(backend, keys, new CallContext(context.caller(), true, 0));
     }
 
     /**

@@ -44,8 +44,7 @@ public final class ConcurrencyBackend implements Backend {
 
     /** Without the client's timeout, which ends the whole call and not its parts. */
     private CallerStore longLived(CallContext context) {
-        CallContext untimed =
-                new CallContext(context.requireLeader(), context.token(), 0, context.remote(), context.commonName());
+        CallContext untimed = new CallContext(context.caller(), context.requireLeader(), 0);
         return new CallerStore(vertx, backend, untimed);
     }
 }

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.etcd.rpc;
 
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.grpc.ServerCall;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
@@ -9,16 +10,11 @@ import io.netty.util.AsciiString;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
-import org.jspecify.annotations.Nullable;
 
 /** Reads the metadata that etcd's clients send. Source: etcd, {@code api/v3rpc/rpctypes/metadatafields.go}. */
 final class EtcdMetadata {
     private static final AsciiString HAS_LEADER = AsciiString.cached(CallContext.REQUIRE_LEADER_KEY);
-    private static final AsciiString TOKEN = AsciiString.cached(CallContext.TOKEN_KEY);
-    private static final AsciiString FORWARDED = AsciiString.cached(CallContext.FORWARDED_KEY);
-    private static final AsciiString AUTHORIZATION = AsciiString.cached("authorization");
     static final AsciiString CLIENT_API_VERSION = AsciiString.cached("client-api-version");
-    private static final String BEARER = "Bearer ";
 
     private EtcdMetadata() {}
 
@@ -33,27 +29,11 @@ final class EtcdMetadata {
             checkApiVersion(version.toString());
         }
         CharSequence leader = headers.get(HAS_LEADER);
-        boolean forwarded = headers.contains(FORWARDED);
         return new CallContext(
+                Caller.ofGrpc(headers, call.remoteAddress(), call.commonName()),
                 leader != null && AsciiString.contentEquals(leader, "true"),
-                token(headers),
                 call.timeoutMs(),
-                call.remoteAddress(),
-                forwarded ? null : call.commonName(),
-                forwarded,
                 call::onClosed);
-    }
-
-    private static @Nullable String token(Http2Headers headers) {
-        CharSequence token = headers.get(TOKEN);
-        if (token == null) {
-            token = headers.get(AUTHORIZATION);
-        }
-        if (token == null) {
-            return null;
-        }
-        String text = token.toString();
-        return text.startsWith(BEARER) ? text.substring(BEARER.length()) : text;
     }
 
     private static void checkApiVersion(String version) {

@@ -4,6 +4,7 @@ import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
@@ -11,6 +12,7 @@ import dev.rollcall.agent.etcd.rpc.CallMeter;
 import dev.rollcall.agent.etcd.rpc.EtcdGrpcService;
 import dev.rollcall.agent.grpc.ClientConnections;
 import dev.rollcall.agent.grpc.ClientMemory;
+import dev.rollcall.agent.grpc.GrpcTimeout;
 import dev.rollcall.agent.http.ClientDisconnect;
 import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.ListResponses;
@@ -110,13 +112,13 @@ public final class GatewayRoutes {
         if (method == null) {
             GatewayErrors.send(context, new GrpcStatus(GrpcStatus.NOT_FOUND, "Not Found"));
         } else if (webSocket && method.rpc().isServerStreaming()) {
-            openWebSocket(context, method, GatewayMetadata.of(context.request()));
+            openWebSocket(context, method, context(context.request()));
         } else if (!context.request().method().equals(HttpMethod.POST)) {
             GatewayErrors.send(context, new GrpcStatus(GrpcStatus.UNIMPLEMENTED, "Method Not Allowed"));
         } else if (method.rpc().isServerStreaming()) {
-            openStream(context, method, GatewayMetadata.of(context.request()));
+            openStream(context, method, context(context.request()));
         } else {
-            call(context, method, GatewayMetadata.of(context.request()));
+            call(context, method, context(context.request()));
         }
     }
 
@@ -323,5 +325,18 @@ public final class GatewayRoutes {
         public void end() {
             var unused = socket.end();
         }
+    }
+
+    /** @throws EtcdException if the timeout is malformed */
+    private static CallContext context(HttpServerRequest request) {
+        String timeout = request.getHeader("Grpc-Timeout");
+        long timeoutMs = GrpcTimeout.parseMs(timeout);
+        if (timeoutMs < 0) {
+            throw new EtcdException(GrpcStatus.INVALID_ARGUMENT, "invalid grpc-timeout: " + timeout);
+        }
+        return new CallContext(
+                Caller.ofHttp(request),
+                "true".equals(request.getHeader("Grpc-Metadata-" + CallContext.REQUIRE_LEADER_KEY)),
+                timeoutMs);
     }
 }

@@ -41,7 +41,7 @@ public final class Access {
         if (!state().enabled()) {
             return Principal.ANONYMOUS;
         }
-        String token = context.token();
+        String token = context.caller().token();
         if (token != null) {
             Principal verified = tokens.verify(token);
             if (verified == null) {
@@ -49,7 +49,7 @@ public final class Access {
             }
             return known(verified);
         }
-        String commonName = context.commonName();
+        String commonName = context.caller().commonName();
         return commonName == null ? Principal.ANONYMOUS : known(Principal.of(commonName));
     }
 

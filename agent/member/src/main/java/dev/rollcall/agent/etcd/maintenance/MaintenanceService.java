@@ -31,6 +31,7 @@ import dev.rollcall.storage.api.HashKVResponse;
 import dev.rollcall.storage.api.HashResponse;
 import dev.rollcall.storage.api.MoveLeaderRequest;
 import dev.rollcall.storage.api.MoveLeaderResponse;
+import dev.rollcall.storage.api.StatusRequest;
 import dev.rollcall.storage.api.StatusResponse;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.member.MemberRole;
@@ -105,7 +106,10 @@ public final class MaintenanceService {
         return self != null && self.role() == MemberRole.LEARNER;
     }
 
-    public Future<byte[]> status() {
+    public Future<byte[]> status(StatusRequest request, CallContext context) {
+        if (request.getRequireRoot()) {
+            access.requireRoot(context);
+        }
         SoftState soft = info.soft();
         // Read the applied index before the commit index, so that it never appears to be higher.
         long applied = info.appliedIndex();
@@ -120,6 +124,7 @@ public final class MaintenanceService {
                 .setRaftAppliedIndex(applied)
                 .setRaftIndex(info.commitIndex())
                 .setIsLearner(isLearner())
+                .setRootChecked(request.getRequireRoot())
                 .setPlannedChange(info.plannedChange())
                 .setDowngradeInfo(DowngradeInfo.getDefaultInstance());
         if (soft.leader() == 0) {

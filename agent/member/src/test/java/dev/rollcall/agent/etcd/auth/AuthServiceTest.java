@@ -231,6 +231,11 @@ class AuthServiceTest {
         refused(EtcdError.PERMISSION_DENIED, EtcdMethod.USER_ADD, user("eve", "x"), alice);
         refused(EtcdError.PERMISSION_DENIED, EtcdMethod.AUTH_DISABLE, AuthDisableRequest.getDefaultInstance(), alice);
         refused(EtcdError.USER_EMPTY, EtcdMethod.STATUS, StatusRequest.getDefaultInstance(), as(null));
+        refused(
+                EtcdError.PERMISSION_DENIED,
+                EtcdMethod.STATUS,
+                StatusRequest.newBuilder().setRequireRoot(true).build(),
+                alice);
         TestSink snapshot = new TestSink();
         StreamCall unused = local.open(EtcdMethod.SNAPSHOT, alice, snapshot);
         assertError(EtcdError.PERMISSION_DENIED, snapshot.error());

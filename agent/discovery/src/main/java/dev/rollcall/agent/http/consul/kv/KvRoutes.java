@@ -2,6 +2,7 @@ package dev.rollcall.agent.http.consul.kv;
 
 import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.call.Backend;
+import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.http.AllowedMethods;
 import dev.rollcall.agent.http.CrossOriginFilter;
@@ -109,7 +110,7 @@ public final class KvRoutes {
     }
 
     private Handlers handlers(RoutingContext context) {
-        String token = TokenBackend.token(context.request());
+        String token = Caller.ofConsul(context.request()).token();
         if (token == null) {
             return withoutToken;
         }
