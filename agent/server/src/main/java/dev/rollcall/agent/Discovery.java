@@ -10,7 +10,7 @@ import dev.rollcall.agent.dns.DnsServer;
 import dev.rollcall.agent.http.MemberList;
 import dev.rollcall.agent.http.consul.AgentInfo;
 import dev.rollcall.agent.http.consul.ConsulRoutes;
-import dev.rollcall.agent.http.consul.common.BlockingQueryLimit;
+import dev.rollcall.agent.http.consul.common.BlockingQueries;
 import dev.rollcall.agent.http.consul.kv.KvRoutes;
 import dev.rollcall.agent.http.discovery.AgentView;
 import dev.rollcall.agent.http.discovery.DiscoveryRoutes;
@@ -94,20 +94,24 @@ final class Discovery {
                 registry.table());
         // Blocking queries and event streams leave an eighth of the connections to other requests.
         long maxWaiting = maxConnections - maxConnections / 8;
-        BlockingQueryLimit blockingQueries = new BlockingQueryLimit((int) Math.min(BlockingQueryLimit.MAX, maxWaiting));
+        BlockingQueries blockingQueries = new BlockingQueries((int) Math.min(BlockingQueries.MAX, maxWaiting));
         this.consulKeys = new KvRoutes(
                 vertx,
                 role.backend(),
                 AgentRole.as(config.auth().reader(), role.backend()),
                 ofQueries,
-                registry.table(),
+                registry.table().lookup(),
+                catalog,
                 config.identity().agentId(),
                 config.discovery().datacenter(),
                 blockingQueries);
         DiscoveryRoutes lists = new DiscoveryRoutes(
                 registry,
                 catalog,
-                dns.serve(registry.table(), config.discovery().datacenter()),
+                dns.serve(
+                        registry.table().lookup(),
+                        catalog.names(),
+                        config.discovery().datacenter()),
                 view(config, role),
                 maxWaiting);
         HistoryRoutes historyRoutes = new HistoryRoutes(history.reader());

@@ -6,7 +6,7 @@ import dev.rollcall.agent.etcd.MemberBackend;
 import dev.rollcall.agent.grpc.ClientConnections;
 import dev.rollcall.agent.grpc.ClientMemoryLimiter;
 import dev.rollcall.agent.http.consul.ConsulRoutes;
-import dev.rollcall.agent.http.consul.common.BlockingQueryLimit;
+import dev.rollcall.agent.http.consul.common.BlockingQueries;
 import dev.rollcall.agent.http.consul.kv.KvRoutes;
 import dev.rollcall.agent.http.discovery.DiscoveryRoutes;
 import dev.rollcall.agent.http.discovery.HistoryRoutes;
@@ -83,7 +83,7 @@ final class LimitMetrics {
     }
 
     /** Metrics of the Consul API. */
-    void consul(ConsulRoutes routes, KvRoutes keys, BlockingQueryLimit blockingQueries) {
+    void consul(ConsulRoutes routes, KvRoutes keys, BlockingQueries blockingQueries) {
         metrics.gauge(
                 "rollcall_consul_blocking_queries",
                 "Waiting blocking queries of Consul clients.",

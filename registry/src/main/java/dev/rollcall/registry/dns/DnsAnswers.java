@@ -4,6 +4,7 @@ import dev.rollcall.registry.table.TableSnapshot;
 import io.netty.handler.codec.dns.DefaultDnsRawRecord;
 import io.netty.handler.codec.dns.DnsRawRecord;
 import io.netty.handler.codec.dns.DnsRecordType;
+import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -24,7 +25,11 @@ public final class DnsAnswers {
     public static DnsAnswer resolve(TableSnapshot snapshot, String name, RecordType type) {
         String rooted = DnsQuery.normalizedName(name.endsWith(".") ? name : name + ".");
         String full = rooted.endsWith("." + ZONE) ? rooted : rooted + ZONE;
-        DnsZone.Question question = new DnsZone.Question(snapshot, full, type.wireType(), 0, 0);
+        QueryData data = new QueryData(
+                service -> Future.succeededFuture(snapshot.find(service)),
+                new TableNames(() -> snapshot),
+                snapshot.index());
+        DnsZone.Question question = new DnsZone.Question(data, full, type.wireType(), 0, 0);
         DnsAnswer answer = Objects.requireNonNull(new DnsZone(DnsZone.DEFAULT_DOMAIN).answer(question));
         // The zone shares its records between names, so they do not contain their owner.
         List<DnsRecord> records = new ArrayList<>();

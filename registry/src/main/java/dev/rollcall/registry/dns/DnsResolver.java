@@ -1,9 +1,12 @@
 package dev.rollcall.registry.dns;
 
 import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Lookup;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
+import io.vertx.core.Future;
 import java.util.concurrent.atomic.AtomicIntegerArray;
+import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /** Resolves DNS questions from the current endpoint table. Thread-safe, never blocks. */
@@ -12,7 +15,8 @@ public final class DnsResolver {
     private static final int ROTATION_SLOTS = 1_024;
 
     private final DnsZone zone;
-    private final EndpointTable table;
+    private final Lookup lookup;
+    private final DnsCatalog catalog;
     private final int ttlSeconds;
     /**
      * Rotation counters per question, indexed by hash. With a single counter, clients that alternate A and AAAA queries
@@ -22,20 +26,34 @@ public final class DnsResolver {
 
     /** @param ttlSeconds TTL of records while the table is current */
     public DnsResolver(DnsZone zone, EndpointTable table, int ttlSeconds) {
+        this(zone, table.lookup(), DnsCatalog.of(table), ttlSeconds);
+    }
+
+    /** Creates a resolver that needs no table of all services. */
+    @API(status = API.Status.INTERNAL)
+    public DnsResolver(DnsZone zone, Lookup lookup, DnsCatalog catalog, int ttlSeconds) {
         this.zone = zone;
-        this.table = table;
+        this.lookup = lookup;
+        this.catalog = catalog;
         this.ttlSeconds = ttlSeconds;
     }
 
-    /** Resolves a name that may be abbreviated: {@code orders} means {@code orders.service.rollcall.}. */
-    public DnsAnswer resolveShort(String name, DnsRecordType type) {
+    /** Resolves a name that may be abbreviated: {@code orders} means {@code orders.service.rollcall.}. Never fails. */
+    @API(status = API.Status.INTERNAL)
+    public Future<DnsAnswer> lookUpShort(String name, DnsRecordType type) {
         String complete = zone.complete(DnsQuery.normalizedName(name));
-        DnsAnswer answer = resolve(complete, type, true);
-        return answer != null ? answer : DnsAnswer.error(DnsResponseCode.REFUSED, complete, type);
+        return lookUp(complete, type, true)
+                .map(answer -> answer != null ? answer : DnsAnswer.error(DnsResponseCode.REFUSED, complete, type));
+    }
+
+    /** Like {@link #lookUpShort}, but does not wait: the answer is SERVFAIL if a list is not in memory. */
+    public DnsAnswer resolveShort(String name, DnsRecordType type) {
+        Future<DnsAnswer> answer = lookUpShort(name, type);
+        return answer.isComplete() ? answer.result() : DnsAnswer.error(DnsResponseCode.SERVFAIL, name, type);
     }
 
     /**
-     * Resolves a question.
+     * Resolves a question, as soon as its lists are in memory. Never fails.
      *
      * @param name in lower case, with the final dot
      * @param complete whether the client gets the complete response, as over TCP. Such queries have their own rotation
@@ -43,16 +61,39 @@ public final class DnsResolver {
      *     endpoints first
      * @return null if the name is neither in the domain nor the reverse name of a known address
      */
-    public @Nullable DnsAnswer resolve(String name, DnsRecordType type, boolean complete) {
-        if (!table.ready().succeeded()) {
-            return zone.contains(name) ? DnsAnswer.error(DnsResponseCode.SERVFAIL, name, type) : null;
+    @API(status = API.Status.INTERNAL)
+    public Future<@Nullable DnsAnswer> lookUp(String name, DnsRecordType type, boolean complete) {
+        Lookup.Version version = lookup.version();
+        if (version == null) {
+            return Future.succeededFuture(unavailable(name, type));
         }
         int question = 31 * name.hashCode() + type.intValue();
         int rotation = rotations.getAndIncrement(Math.floorMod(complete ? question : ~question, ROTATION_SLOTS));
-        return zone.answer(new DnsZone.Question(table.snapshot(), name, type, currentTtlSeconds(), rotation));
+        return answer(new DnsZone.Question(
+                new QueryData(lookup::find, catalog, version.index()), name, type, currentTtlSeconds(), rotation));
+    }
+
+    /** Like {@link #lookUp}, but does not wait: the answer is SERVFAIL if a list is not in memory. */
+    public @Nullable DnsAnswer resolve(String name, DnsRecordType type, boolean complete) {
+        Future<@Nullable DnsAnswer> answer = lookUp(name, type, complete);
+        return answer.isComplete() ? answer.result() : unavailable(name, type);
+    }
+
+    private Future<@Nullable DnsAnswer> answer(DnsZone.Question question) {
+        try {
+            return Future.succeededFuture(zone.answer(question));
+        } catch (QueryData.Pending pending) {
+            return pending.list.transform(list -> list.succeeded()
+                    ? answer(question)
+                    : Future.succeededFuture(unavailable(question.name(), question.type())));
+        }
+    }
+
+    private @Nullable DnsAnswer unavailable(String name, DnsRecordType type) {
+        return zone.contains(name) ? DnsAnswer.error(DnsResponseCode.SERVFAIL, name, type) : null;
     }
 
     private int currentTtlSeconds() {
-        return table.isOutdated() ? Math.max(ttlSeconds, STALE_TTL_SECONDS) : ttlSeconds;
+        return lookup.isOutdated() ? Math.max(ttlSeconds, STALE_TTL_SECONDS) : ttlSeconds;
     }
 }

@@ -53,7 +53,7 @@ public final class DnsResponse extends DefaultDnsRecordEncoder {
     }
 
     /**
-     * Encodes a response.
+     * Encodes a response. A truncated one keeps the answers that fit, because some C libraries never retry over TCP.
      *
      * @param recursion whether names of other zones can be resolved
      * @param limit maximum size in bytes, at least {@link #MIN_UDP_BYTES}

@@ -1,19 +1,16 @@
 package dev.rollcall.registry.dns;
 
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.table.TableSnapshot;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resolves the names of one domain, such as {@code rollcall.}, in a snapshot of the endpoint table. The result depends
- * only on the snapshot and the question; cached data only saves time.
+ * Resolves the names of one domain, such as {@code rollcall.}, in the lists of a query. The result depends
+ * only on these lists and the question; cached data only saves time.
  *
  * <p>Names resolve only to endpoints that may receive traffic. A name without such endpoints exists but has no records.
  * So does every name that has names below it (RFC 8020). Names in {@code service.<datacenter>.<domain>} are accepted for
@@ -36,8 +33,6 @@ public final class DnsZone {
     private final EndpointGroup unknown;
 
     private final ServiceNamesCache services;
-    private final ReverseNames reverseNames = new ReverseNames();
-    private final SnapshotIndex<Set<String>> tags = new SnapshotIndex<>(DnsZone::tags);
     private volatile List<String> serverAddresses = List.of();
     private volatile Consumer<String> datacenterListener = datacenter -> {};
 
@@ -47,7 +42,7 @@ public final class DnsZone {
      * @param name in lower case, with the final dot
      * @param rotation number of positions by which the answers are rotated
      */
-    record Question(TableSnapshot snapshot, String name, DnsRecordType type, int ttlSeconds, int rotation) {}
+    record Question(QueryData data, String name, DnsRecordType type, int ttlSeconds, int rotation) {}
 
     /** @param domain in lower case, without the final dot */
     public DnsZone(String domain) {
@@ -110,7 +105,7 @@ public final class DnsZone {
             return answer;
         }
         Question next =
-                new Question(question.snapshot(), name, question.type(), question.ttlSeconds(), question.rotation());
+                new Question(question.data(), name, question.type(), question.ttlSeconds(), question.rotation());
         DnsAnswer target = followAliases(next, answerForward(next), aliases - 1);
         return target.answers().stream().anyMatch(dnsRecord -> dnsRecord.type().equals(question.type()))
                 ? answer.withTarget(target)
@@ -118,7 +113,8 @@ public final class DnsZone {
     }
 
     private @Nullable DnsAnswer answerReverse(Question question) {
-        List<Instance> instances = reverseNames.at(question.snapshot(), question.name());
+        String address = ReverseNames.address(question.name());
+        List<Instance> instances = address == null ? List.of() : question.data().at(address);
         if (instances.isEmpty()) {
             return null;
         }
@@ -144,11 +140,11 @@ public final class DnsZone {
         List<String> labels =
                 List.of(name.substring(0, name.length() - domain.length() - 1).split("\\.", -1));
         int datacenter = datacenterAt(labels);
-        EndpointGroup group = group(question.snapshot(), labels.subList(0, datacenter));
+        EndpointGroup group = group(question.data(), labels.subList(0, datacenter));
         if (group == unknown) {
             return DnsAnswer.error(DnsResponseCode.SERVFAIL, name, question.type());
         }
-        // Any single label may be a datacenter.
+        // Any single label may be a datacenter. NXDOMAIN for it would stop resolvers that minimise query names.
         if (group == null && labels.size() > 1) {
             return new DnsAnswer(
                     DnsResponseCode.NXDOMAIN, name, question.type(), List.of(), 0, authority(question, domain));
@@ -186,64 +182,51 @@ public final class DnsZone {
     }
 
     /** Returns the endpoints for the labels before the datacenter; null if the name does not exist. */
-    private @Nullable EndpointGroup group(TableSnapshot snapshot, List<String> labels) {
+    private @Nullable EndpointGroup group(QueryData data, List<String> labels) {
         int last = labels.size() - 1;
         if (last < 0) {
             return noEndpoints;
         }
         if (!labels.get(last).equals(SERVICE)) {
             // As in Consul, the form of RFC 2782 does not need the label "service".
-            return protocolEndpoints(snapshot, labels);
+            return protocolEndpoints(data, labels);
         }
         if (last == 0) {
             return noEndpoints;
         }
         String name = labels.get(last - 1);
-        EndpointGroup byProtocol = name.startsWith("_") ? protocolEndpoints(snapshot, labels.subList(0, last)) : null;
+        EndpointGroup byProtocol = name.startsWith("_") ? protocolEndpoints(data, labels.subList(0, last)) : null;
         if (byProtocol != null && byProtocol != noEndpoints) {
             return byProtocol;
         }
-        ServiceNames service = services.get(snapshot, name);
+        ServiceNames service = services.get(data, name);
         EndpointGroup group = service == null ? null : service.below(labels.subList(0, last - 1));
-        return group == null && byProtocol != null ? byProtocol : unlessLeftOut(snapshot, name, group);
+        return group == null && byProtocol != null ? byProtocol : unlessLeftOut(data, name, group);
     }
 
     /** Resolves {@code _orders._tcp} (RFC 2782). Any other protocol is a tag, as in Consul. */
-    private @Nullable EndpointGroup protocolEndpoints(TableSnapshot snapshot, List<String> labels) {
+    private @Nullable EndpointGroup protocolEndpoints(QueryData data, List<String> labels) {
         String protocol = labels.get(labels.size() - 1);
         if (labels.size() > 2 || !protocol.startsWith("_") || !labels.get(0).startsWith("_")) {
             return null;
         }
         boolean tcp = protocol.equals("_tcp");
         if (labels.size() == 1) {
-            return tcp || tags.of(snapshot).contains(protocol.substring(1)) ? noEndpoints : null;
+            return tcp || data.hasTag(protocol.substring(1)) ? noEndpoints : null;
         }
         String name = labels.get(0).substring(1);
-        ServiceNames service = services.get(snapshot, name);
+        ServiceNames service = services.get(data, name);
         EndpointGroup group = null;
         if (service != null) {
             group = tcp ? service.below(List.of()) : service.tag(protocol.substring(1));
         }
-        return unlessLeftOut(snapshot, name, group);
-    }
-
-    /** Returns the tags of all services, which decide whether a name such as {@code _canary.service} exists. */
-    private static Set<String> tags(TableSnapshot snapshot) {
-        return snapshot.services().stream()
-                .flatMap(service -> service.instances().stream())
-                .flatMap(instance -> instance.tags().stream())
-                .distinct()
-                .filter(DnsRecord::isDomainName)
-                .map(DnsQuery::normalizedName)
-                .collect(Collectors.toSet());
+        return unlessLeftOut(data, name, group);
     }
 
     /** An incomplete list of a service does not show that a name is missing or has no endpoints. */
-    private @Nullable EndpointGroup unlessLeftOut(TableSnapshot snapshot, String label, @Nullable EndpointGroup group) {
+    private @Nullable EndpointGroup unlessLeftOut(QueryData data, String label, @Nullable EndpointGroup group) {
         boolean none = group == null || group.isEmpty();
-        return none && snapshot.isIncomplete() && snapshot.isIncomplete(ServiceNamesCache.service(label))
-                ? unknown
-                : group;
+        return none && data.service(ServiceNamesCache.service(label)).incomplete() ? unknown : group;
     }
 
     private String serverName() {
@@ -268,7 +251,7 @@ public final class DnsZone {
                 question.ttlSeconds(),
                 serverName(),
                 "hostmaster." + domain,
-                question.snapshot().index());
+                question.data().serial());
     }
 
     /** Returns the answer for an existing name, which may have no records of the requested type. */

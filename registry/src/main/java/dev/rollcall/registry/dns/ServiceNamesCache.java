@@ -1,7 +1,6 @@
 package dev.rollcall.registry.dns;
 
 import dev.rollcall.registry.table.ServiceView;
-import dev.rollcall.registry.table.TableSnapshot;
 import java.lang.ref.SoftReference;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -33,10 +32,11 @@ final class ServiceNamesCache {
 
     /** Returns null if the service has no instances. */
     @Nullable
-    ServiceNames get(TableSnapshot snapshot, String label) {
+    ServiceNames get(QueryData data, String label) {
         SoftReference<ServiceNames> kept = byLabel.get(label);
         ServiceNames names = kept == null ? null : kept.get();
-        ServiceView view = snapshot.service(names == null ? service(label) : names.service());
+        ServiceView view =
+                data.service(names == null ? service(label) : names.service()).view();
         if (view.instances().isEmpty()) {
             byLabel.remove(label);
             return null;

@@ -32,8 +32,7 @@ import org.jspecify.annotations.Nullable;
  * #ageMs} returns its age. A table that has reached its limit in bytes says what it lacks: {@link
  * TableSnapshot#isIncomplete}.
  *
- * <p>Callers that need one service use {@link #service} or {@link #subscribe}, so that an implementation that holds
- * only requested services could provide the same API.
+ * <p>Callers that need one service use {@link #lookup}, which does not tell whether the table holds the others.
  */
 @SuppressWarnings("InlineMeSuggester")
 public final class EndpointTable {
@@ -169,6 +168,12 @@ public final class EndpointTable {
         return model.snapshot();
     }
 
+    /** Returns the view of this table for single services. */
+    @API(status = API.Status.INTERNAL)
+    public Lookup lookup() {
+        return new TableLookup(this);
+    }
+
     /** Returns a service, as soon as the table is ready. */
     public Future<ServiceView> service(String name) {
         return ready.future().map(ignored -> snapshot().service(name));
@@ -245,15 +250,6 @@ public final class EndpointTable {
             waiters.add(waiter);
             return loop.withTimeout(timeoutMs, waiter.reached().future()).onFailure(timeout -> waiters.remove(waiter));
         });
-    }
-
-    /** Completes when a quorum of the store has responded. {@link #isOutdated} notices its loss only after seconds. */
-    public Future<Void> confirm() {
-        return loop.call(() -> loop.withTimeout(
-                        CONFIRM_TIMEOUT_MS,
-                        store.range(new KeyValue.Range(
-                                InstanceRecord.INSTANCES, InstanceRecord.INSTANCES + "\0", 1, true, 0, false)))
-                .mapEmpty());
     }
 
     /** @deprecated use {@link #awaitRevision} */
@@ -355,5 +351,14 @@ public final class EndpointTable {
             }
             return reached;
         });
+    }
+
+    /** See {@link Lookup#confirm}. */
+    Future<Void> confirm() {
+        return loop.call(() -> loop.withTimeout(
+                        CONFIRM_TIMEOUT_MS,
+                        store.range(new KeyValue.Range(
+                                InstanceRecord.INSTANCES, InstanceRecord.INSTANCES + "\0", 1, true, 0, false)))
+                .mapEmpty());
     }
 }

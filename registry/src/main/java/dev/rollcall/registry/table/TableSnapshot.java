@@ -9,11 +9,11 @@ import org.pcollections.TreePMap;
 public final class TableSnapshot {
     static final TableSnapshot EMPTY = new TableSnapshot(0, 0, 0, 0, TreePMap.empty(), Omissions.NONE, name -> {});
 
-    private final long generation;
-    private final long revision;
-    private final long index;
+    private final Lookup.Version version;
     private final long evictedIndex;
+    /** Persistent: copying all services for each registration would dominate the processor time. */
     private final TreePMap<String, ServiceView> views;
+
     private final Omissions omissions;
     private final Consumer<String> onProtectedLookup;
 
@@ -31,10 +31,8 @@ public final class TableSnapshot {
             TreePMap<String, ServiceView> views,
             Omissions omissions,
             Consumer<String> onProtectedLookup) {
-        this.generation = generation;
+        this.version = new Lookup.Version(generation, revision, index);
         this.omissions = omissions;
-        this.revision = revision;
-        this.index = index;
         this.evictedIndex = evictedIndex;
         this.views = views;
         this.onProtectedLookup = onProtectedLookup;
@@ -42,17 +40,22 @@ public final class TableSnapshot {
 
     /** Returns how often the store has had another history, for example after a restore. Only indexes of one generation compare. */
     public long generation() {
-        return generation;
+        return version.generation();
     }
 
     /** Returns the store revision of this snapshot. */
     public long revision() {
-        return revision;
+        return version.revision();
     }
 
     /** Returns the index of the last change of any service. */
     public long index() {
-        return index;
+        return version.index();
+    }
+
+    /** Returns generation, revision and index. */
+    public Lookup.Version version() {
+        return version;
     }
 
     /** Returns a service; without instances if it is unknown or deregistered. */
@@ -65,6 +68,11 @@ public final class TableSnapshot {
             onProtectedLookup.accept(name);
         }
         return view;
+    }
+
+    /** Returns a service as the result of a lookup. */
+    public Lookup.Found find(String name) {
+        return new Lookup.Found(service(name), version, isIncomplete(name));
     }
 
     /** Returns the services that have instances, sorted by name. */

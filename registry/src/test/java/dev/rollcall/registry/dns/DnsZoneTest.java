@@ -1,6 +1,7 @@
 package dev.rollcall.registry.dns;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -15,10 +16,13 @@ import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.table.EndpointTable;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -128,7 +132,7 @@ class DnsZoneTest {
         String ipv6 = "2." + "0.".repeat(27) + "0.0.d.f.ip6.arpa.";
         assertEquals(List.of("o2.orders.service.rollcall."), data(resolve(ipv6, DnsRecordType.PTR)));
         for (String name : List.of("7.0.0.10.in-addr.arpa.", "0.0.10.in-addr.arpa.", "example.com.")) {
-            assertNull(zone.answer(new DnsZone.Question(table.snapshot(), name, DnsRecordType.PTR, 0, 0)), name);
+            assertNull(zone.answer(new DnsZone.Question(data(), name, DnsRecordType.PTR, 0, 0)), name);
         }
     }
 
@@ -167,7 +171,7 @@ class DnsZoneTest {
                 "orders.service.dc1.dc.consul.",
                 "canary.orders.service.consul.",
                 "_orders._tcp.service.consul.")) {
-            DnsAnswer answer = consul.answer(new DnsZone.Question(table.snapshot(), name, DnsRecordType.A, 0, 0));
+            DnsAnswer answer = consul.answer(new DnsZone.Question(data(), name, DnsRecordType.A, 0, 0));
             assertNotNull(answer, name);
             assertEquals(List.of("10.0.0.1"), data(answer), name);
         }
@@ -357,5 +361,43 @@ class DnsZoneTest {
 
     private static List<String> data(DnsAnswer answer) {
         return answer.answers().stream().map(DnsRecord::data).toList();
+    }
+
+    private QueryData data() {
+        return new QueryData(
+                table.lookup()::find, DnsCatalog.of(table), table.snapshot().index());
+    }
+
+    @Test
+    void waitsForAListThatIsNotInMemory() {
+        Promise<List<Instance>> list = Promise.promise();
+        AtomicInteger requests = new AtomicInteger();
+        DnsCatalog remote = new DnsCatalog() {
+            @Override
+            public Future<List<Instance>> at(String address) {
+                requests.incrementAndGet();
+                return list.future();
+            }
+
+            @Override
+            public Future<Boolean> hasTag(String tag) {
+                return Future.failedFuture("the store is away");
+            }
+        };
+        DnsResolver resolver = new DnsResolver(zone, table.lookup(), remote, 0);
+
+        Future<DnsAnswer> answer = resolver.lookUpShort("7.0.0.10.in-addr.arpa.", DnsRecordType.PTR);
+        assertFalse(answer.isComplete());
+        list.complete(List.of(Instance.builder("web", "w1", new AgentIdentity("a", 1))
+                .address("10.0.0.7", 80)
+                .build()));
+
+        assertEquals(
+                "w1.web.service.rollcall.", answer.result().answers().get(0).data());
+        assertEquals(1, requests.get());
+        assertEquals(
+                DnsResponseCode.SERVFAIL,
+                resolver.resolveShort("_canary.service.rollcall.", DnsRecordType.A)
+                        .code());
     }
 }

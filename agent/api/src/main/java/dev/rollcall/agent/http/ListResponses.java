@@ -1,10 +1,8 @@
 package dev.rollcall.agent.http;
 
-import dev.rollcall.agent.http.body.PacedResponse;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
-import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.RoutingContext;
 import java.lang.ref.SoftReference;
 import java.util.Collections;
@@ -12,24 +10,19 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends lists as JSON, in parts. Each part is encoded after the client has read the previous one, because lists can be
- * long and clients slow. Limits the number of lists that are being sent, because each holds references to its elements. The
+ * Sends lists that are in memory as JSON, in a {@link PartStream}.
+ * Limits the number of lists that are being sent, because each holds references to its elements. The
  * table may have dropped these, so a list that waits for its client is given up when the heap is full.
  * Thread-safe.
  */
 public final class ListResponses {
     private static final Logger LOG = LoggerFactory.getLogger(ListResponses.class);
-    /** A body up to this size is sent like any other response. */
-    private static final int SMALL_BYTES = 4 << 10;
-
     private static final int PART_CHARACTERS = 64 << 10;
-    /** A client that reads nothing for this time is disconnected. */
-    private static final long STALL_TIMEOUT_MS = 60_000;
-
     private final long max;
     private final AtomicLong open = new AtomicLong();
 
@@ -129,89 +122,28 @@ public final class ListResponses {
             open.addAndGet(-size);
             return false;
         }
-        new Transfer(context, parts, size).next();
+        SoftReference<Iterator<Buffer>> unsent = new SoftReference<>(parts);
+        PartStream.send(context, () -> false, stream -> next(unsent.get(), stream))
+                .onComplete((sent, failure) -> {
+                    unsent.clear();
+                    open.addAndGet(-size);
+                    if (failure != null && context.response().headWritten()) {
+                        LOG.error(
+                                "HTTP API: the list {} failed",
+                                context.request().path(),
+                                failure);
+                    } else if (failure != null) {
+                        context.fail(failure);
+                    }
+                });
         return true;
     }
 
-    /** One list. Confined to the event loop of its request. */
-    private final class Transfer {
-        private final RoutingContext context;
-        private final HttpServerResponse response;
-        private final PacedResponse paced;
-        private final long size;
-        private final SoftReference<Iterator<Buffer>> unsent;
-        private boolean ended;
-
-        Transfer(RoutingContext context, Iterator<Buffer> parts, long size) {
-            this.context = context;
-            this.response = context.response();
-            this.paced = new PacedResponse(context.request());
-            this.unsent = new SoftReference<>(parts);
-            this.size = size;
+    private static Future<Void> next(@Nullable Iterator<Buffer> parts, PartStream stream) {
+        if (parts == null) {
+            stream.abort();
+            return Future.succeededFuture();
         }
-
-        void next() {
-            paced.whenWritable(() -> {
-                try {
-                    Iterator<Buffer> parts = unsent.get();
-                    if (ended || response.closed()) {
-                        end();
-                    } else if (parts == null) {
-                        abort();
-                    } else {
-                        write(parts.next(), !parts.hasNext());
-                    }
-                } catch (RuntimeException failure) {
-                    fail(failure);
-                }
-            });
-        }
-
-        private void write(Buffer part, boolean last) {
-            if (!response.headWritten()) {
-                response.setChunked(!last);
-                if (last && part.length() <= SMALL_BYTES) {
-                    end();
-                    response.end(part);
-                    return;
-                }
-            }
-            Future<Void> sent = last ? response.end(part) : paced.write(part);
-            long timeout = context.vertx().setTimer(STALL_TIMEOUT_MS, ignored -> abort());
-            sent.onComplete(written -> {
-                context.vertx().cancelTimer(timeout);
-                if (last || written.failed() || ended) {
-                    end();
-                } else {
-                    // A task of its own, so that other requests are served in between.
-                    context.vertx().runOnContext(ignored -> next());
-                }
-            });
-        }
-
-        /** A response that has begun is reset, so that the client does not take its parts for the whole list. */
-        private void fail(RuntimeException failure) {
-            end();
-            if (response.headWritten()) {
-                LOG.error("HTTP API: the list {} failed", context.request().path(), failure);
-                response.reset();
-            } else {
-                context.fail(failure);
-            }
-        }
-
-        private void abort() {
-            response.reset();
-            end();
-        }
-
-        /** The last write can remain pending after a reset, because HTTP/1.1 connections are closed after a flush. */
-        private void end() {
-            if (!ended) {
-                ended = true;
-                unsent.clear();
-                open.addAndGet(-size);
-            }
-        }
+        return stream.write(parts.next(), !parts.hasNext());
     }
 }

@@ -17,8 +17,21 @@ public final class Parameters {
         String text = context.request().getParam(name, "false");
         Boolean value = text.isEmpty() ? Boolean.TRUE : Booleans.parse(text);
         if (value == null) {
-            throw new RejectedException(400, "Invalid value for ?" + name + ": use true or false");
+            throw invalid(name);
         }
         return value;
+    }
+
+    /** Like {@link #flag}, but accepts only {@code true} and {@code false}, because {@code wait=1} could mean a time. */
+    public static boolean exactFlag(RoutingContext context, String name) {
+        String text = context.request().getParam(name, "false");
+        if (!text.equals(Boolean.toString(flag(context, name)))) {
+            throw invalid(name);
+        }
+        return flag(context, name);
+    }
+
+    private static RejectedException invalid(String name) {
+        return new RejectedException(400, "Invalid value for ?" + name + ": use true or false");
     }
 }

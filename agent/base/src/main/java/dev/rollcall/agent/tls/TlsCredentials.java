@@ -135,7 +135,7 @@ public final class TlsCredentials {
         }
     }
 
-    /** Reads the files again if their content has changed. Blocks. */
+    /** Reads the files again if their content has changed; file times would miss a second change in one tick. Blocks. */
     public synchronized void refresh() {
         try {
             Loaded now = source.load(loaded);

@@ -3,9 +3,13 @@ package dev.rollcall.agent.catalog;
 import dev.rollcall.agent.catalog.CatalogStatus.State;
 import dev.rollcall.agent.catalog.filter.Expression;
 import dev.rollcall.agent.catalog.filter.Filter;
+import dev.rollcall.registry.dns.DnsCatalog;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.registry.table.SnapshotIndex;
+import dev.rollcall.registry.table.Subscription;
 import dev.rollcall.registry.table.TableSnapshot;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -24,10 +28,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs filtered queries over all instances. Queries read the latest snapshot of the endpoint table, so that they return
- * the same state as lookups.
+ * Answers for all services; nothing else in an agent knows them all. It reads the latest snapshot of the endpoint table, so that
+ * it returns the same state as {@link Lookup}.
  *
- * <p>The first query starts an index, and each query updates it to the snapshot. The index only preselects candidates
+ * <p>The first filtered query starts an index, and each query updates it to the snapshot. The index only preselects candidates
  * for the filter. All instances are tested if the index is starting, is behind, or if the filter selects more than a
  * few percent of them, because a full scan is then faster. A dedicated thread runs all queries.
  */
@@ -61,6 +65,7 @@ public final class Catalog {
 
     private final Vertx vertx;
     private final EndpointTable table;
+    private final SnapshotIndex<Selection> selections = new SnapshotIndex<>(Selection::of);
     private final boolean enabled;
     private final Limits limits;
     private final Supplier<@Nullable String> memoryCheck;
@@ -106,7 +111,24 @@ public final class Catalog {
         this.starter = new IndexStarter(factory, limits.retryMs());
     }
 
-    /** Whether queries are enabled. */
+    /** Returns all services, as the same object while nothing changes. Fails with {@link Lookup.NotLoadedException}. */
+    public Future<Selection> all() {
+        return table.ready().succeeded()
+                ? Future.succeededFuture(selections.of(table.snapshot()))
+                : Future.failedFuture(new Lookup.NotLoadedException());
+    }
+
+    /** See {@link EndpointTable#subscribeAll}. */
+    public Subscription subscribe(Runnable listener) {
+        return table.subscribeAll(listener);
+    }
+
+    /** Returns the indexes for DNS. */
+    public DnsCatalog names() {
+        return DnsCatalog.of(table);
+    }
+
+    /** Whether filtered queries are enabled. */
     public boolean isEnabled() {
         return enabled;
     }
@@ -122,8 +144,8 @@ public final class Catalog {
     }
 
     /** Finds the instances of one service that match a filter. */
-    public Future<ServiceView> query(String service, String filter) {
-        return run(filter, search -> search.of(table.snapshot().service(service)));
+    public Future<ServiceView> query(ServiceView service, String filter) {
+        return run(filter, search -> search.of(service));
     }
 
     private <T> Future<T> run(String filter, Function<Search, T> query) {
@@ -302,7 +324,7 @@ public final class Catalog {
                 });
             }
             services.removeIf(view -> view.instances().isEmpty());
-            return new Selection(snapshot.index(), services);
+            return new Selection(services, snapshot.version(), snapshot.isIncomplete());
         }
 
         private List<Instance> matching(List<Instance> instances) {

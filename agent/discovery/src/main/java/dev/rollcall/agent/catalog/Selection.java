@@ -1,12 +1,28 @@
 package dev.rollcall.agent.catalog;
 
+import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.registry.table.TableSnapshot;
 import java.util.List;
 
 /**
- * The instances that match a filter.
+ * The instances of all services, or those that match a filter.
  *
- * @param index index of the table snapshot that was searched
- * @param services services with matching instances, sorted by name; each contains only the matching instances
+ * @param services services with such instances, sorted by name
  */
-public record Selection(long index, List<ServiceView> services) {}
+public record Selection(List<ServiceView> services, Lookup.Version version, boolean incomplete)
+        implements Lookup.Result {
+    static Selection of(TableSnapshot snapshot) {
+        return new Selection(snapshot.services(), snapshot.version(), snapshot.isIncomplete());
+    }
+
+    /** Returns the index of the last change of any service. */
+    public long index() {
+        return version.index();
+    }
+
+    /** Returns some services of the same version. */
+    public Selection with(List<ServiceView> some) {
+        return new Selection(some, version, incomplete);
+    }
+}

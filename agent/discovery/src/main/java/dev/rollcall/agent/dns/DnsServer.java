@@ -2,11 +2,12 @@ package dev.rollcall.agent.dns;
 
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.net.HostAddress;
+import dev.rollcall.registry.dns.DnsCatalog;
 import dev.rollcall.registry.dns.DnsQuery;
 import dev.rollcall.registry.dns.DnsResolver;
 import dev.rollcall.registry.dns.DnsZone;
 import dev.rollcall.registry.model.HostPort;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Lookup;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -97,9 +98,9 @@ public final class DnsServer {
      *
      * @param datacenter queries for another one are answered too, with a warning
      */
-    public DnsResolver serve(EndpointTable table, String datacenter) {
+    public DnsResolver serve(Lookup lookup, DnsCatalog catalog, String datacenter) {
         zone.setDatacenterListener(new OtherDatacenters(datacenter));
-        DnsResolver resolver = new DnsResolver(zone, table, config.ttlSeconds());
+        DnsResolver resolver = new DnsResolver(zone, lookup, catalog, config.ttlSeconds());
         service.serve(resolver);
         return resolver;
     }

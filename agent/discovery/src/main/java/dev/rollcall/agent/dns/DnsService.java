@@ -7,6 +7,7 @@ import dev.rollcall.registry.dns.DnsResponse;
 import dev.rollcall.registry.dns.DnsZone;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.dns.DnsResponseCode;
+import io.vertx.core.Future;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -47,7 +48,21 @@ final class DnsService {
      */
     void handle(DnsQuery query, int limit, ByteBuf out, ResponseHandler handler) {
         long startNanos = System.nanoTime();
-        DnsAnswer answer = resolve(query, limit == DnsResponse.MAX_TCP_BYTES);
+        Future<@Nullable DnsAnswer> answer = resolve(query, limit == DnsResponse.MAX_TCP_BYTES);
+        if (answer.isComplete()) {
+            resolved(query, answer.result(), limit, out, handler, startNanos);
+        } else {
+            answer.onSuccess(late -> resolved(query, late, limit, out, handler, startNanos));
+        }
+    }
+
+    private void resolved(
+            DnsQuery query,
+            @Nullable DnsAnswer answer,
+            int limit,
+            ByteBuf out,
+            ResponseHandler handler,
+            long startNanos) {
         boolean forward = forwarder != null && query.recursionDesired();
         if (answer == null && forward) {
             forward(query, limit, out, handler, startNanos);
@@ -95,15 +110,15 @@ final class DnsService {
         metrics.dropped.increment();
     }
 
-    private @Nullable DnsAnswer resolve(DnsQuery query, boolean complete) {
+    private Future<@Nullable DnsAnswer> resolve(DnsQuery query, boolean complete) {
         if (!query.code().equals(DnsResponseCode.NOERROR)) {
-            return error(query, query.code());
+            return Future.succeededFuture(error(query, query.code()));
         }
         DnsResolver table = resolver;
         if (table == null) {
-            return zone.contains(query.name()) ? error(query, DnsResponseCode.SERVFAIL) : null;
+            return Future.succeededFuture(zone.contains(query.name()) ? error(query, DnsResponseCode.SERVFAIL) : null);
         }
-        return table.resolve(query.name(), query.type(), complete);
+        return table.lookUp(query.name(), query.type(), complete);
     }
 
     private static DnsAnswer error(DnsQuery query, DnsResponseCode code) {

@@ -1,18 +1,21 @@
 package dev.rollcall.agent.http.consul;
 
+import dev.rollcall.agent.catalog.Catalog;
+import dev.rollcall.agent.catalog.Selection;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.Parameters;
 import dev.rollcall.agent.http.consul.TableQueries.Elements;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.registry.dns.DerivedLabel;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
-import dev.rollcall.registry.table.TableSnapshot;
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.ext.web.RoutingContext;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Iterator;
@@ -37,17 +40,19 @@ final class CatalogRoutes {
     private static final Elements<Node> NODES = new Elements<>(Schema.NODES, Node::json);
     private static final Elements<Check> CHECKS = new Elements<>(Schema.CHECKS, Check::json);
 
-    private final EndpointTable table;
+    private final Lookup lookup;
+    private final Catalog catalog;
     private final TableQueries queries;
     private final AgentInfo agent;
     private final ServiceTags serviceTags = new ServiceTags();
-    private final Topic everything;
+    private final Topic<Selection> everything;
 
-    CatalogRoutes(EndpointTable table, TableQueries queries, AgentInfo agent) {
-        this.table = table;
+    CatalogRoutes(Lookup lookup, Catalog catalog, TableQueries queries, AgentInfo agent) {
+        this.lookup = lookup;
+        this.catalog = catalog;
         this.queries = queries;
         this.agent = agent;
-        this.everything = Topic.all(table, TableSnapshot::index);
+        this.everything = Topic.all(catalog, Selection::index);
     }
 
     void datacenters(RoutingContext context) {
@@ -57,7 +62,8 @@ final class CatalogRoutes {
     void services(RoutingContext context) {
         Predicate<ServiceEntry> nodeMeta = nodeMeta(context);
         if (!TableQueries.hasFilter(context) && !hasNodeMeta(context)) {
-            Topic topic = Topic.all(table, snapshot -> serviceTags.of(snapshot).index());
+            Topic<Selection> topic =
+                    Topic.all(catalog, snapshot -> serviceTags.of(snapshot).index());
             queries.await(
                     context,
                     topic,
@@ -111,9 +117,9 @@ final class CatalogRoutes {
         Predicate<ServiceEntry> selected = tags(context).and(nodeMeta(context));
         queries.list(
                 context,
-                Topic.service(table, name),
+                Topic.service(lookup, name),
                 CATALOG,
-                snapshot -> nearFirst(context, snapshot.service(name)).filter(selected));
+                found -> nearFirst(context, found.view()).filter(selected));
     }
 
     void nodes(RoutingContext context) {
@@ -152,18 +158,24 @@ final class CatalogRoutes {
             RoutingContext context, String unknown, String open, Function<ServiceEntry, String> encode, String close) {
         String name = context.pathParam("name");
         String space = context.request().params().contains("pretty") ? "\n  " : "";
-        queries.query(context, everything, SERVICES, snapshot -> entriesOf(snapshot, name), entries -> {
-            Node node = find(table.snapshot(), name);
-            if (node == null) {
-                ConsulResponse.jsonHead(context).end(unknown);
-                return;
-            }
-            String head = "{\"Node\":" + node.json().encode() + ",\"Services\":" + open;
-            queries.send(
-                    context,
-                    new ListResponses.Format<ServiceEntry>(head, entry -> space + encode.apply(entry), close + "}")
-                            .parts(entries.iterator()));
-        });
+        queries.query(
+                context,
+                everything,
+                SERVICES,
+                snapshot -> entriesOf(snapshot, name),
+                entries -> TableQueries.read(context, catalog.all(), all -> {
+                    Node node = find(all, name);
+                    if (node == null) {
+                        ConsulResponse.jsonHead(context).end(unknown);
+                        return;
+                    }
+                    String head = "{\"Node\":" + node.json().encode() + ",\"Services\":" + open;
+                    queries.send(
+                            context,
+                            new ListResponses.Format<ServiceEntry>(
+                                            head, entry -> space + encode.apply(entry), close + "}")
+                                    .parts(entries.iterator()));
+                }));
     }
 
     /** Instances of one service with their health checks. */
@@ -173,9 +185,9 @@ final class CatalogRoutes {
         Predicate<ServiceEntry> selected = tags(context).and(nodeMeta(context));
         queries.list(
                 context,
-                Topic.service(table, name),
+                Topic.service(lookup, name),
                 HEALTH,
-                snapshot -> nearFirst(context, snapshot.service(name))
+                found -> nearFirst(context, found.view())
                         .filter(selected)
                         .filter(entry ->
                                 !onlyPassing || Check.worst(entry.checks()).equals(Check.PASSING)));
@@ -186,9 +198,9 @@ final class CatalogRoutes {
         Predicate<ServiceEntry> selected = nodeMeta(context);
         queries.list(
                 context,
-                Topic.service(table, name),
+                Topic.service(lookup, name),
                 CHECKS,
-                snapshot -> entries(snapshot.service(name)).filter(selected).flatMap(entry -> entry.checks().stream()));
+                found -> entries(found.view()).filter(selected).flatMap(entry -> entry.checks().stream()));
     }
 
     void checksOfNode(RoutingContext context) {
@@ -217,10 +229,21 @@ final class CatalogRoutes {
                         .filter(check -> state.equals("any") || check.status().equals(state)));
     }
 
-    /** Returns the agents with services, and this agent. */
-    SortedMap<String, Node> nodesByName(TableSnapshot snapshot) {
+    /** Returns the agents with services, and this agent; only the latter before the first list. */
+    Future<Collection<Node>> nodes() {
+        return catalog.all()
+                .map(this::nodesByName)
+                .otherwise(cause -> withThisAgent(new TreeMap<>()))
+                .map(SortedMap::values);
+    }
+
+    private SortedMap<String, Node> nodesByName(Selection snapshot) {
         SortedMap<String, Node> nodes = new TreeMap<>();
         entries(snapshot).forEach(entry -> nodes.merge(entry.node().name(), entry.node(), CatalogRoutes::merged));
+        return withThisAgent(nodes);
+    }
+
+    private SortedMap<String, Node> withThisAgent(SortedMap<String, Node> nodes) {
         nodes.putIfAbsent(agent.name(), new Node(agent.name(), agent.address().get(), agent.datacenter(), 1));
         return nodes;
     }
@@ -232,7 +255,7 @@ final class CatalogRoutes {
     }
 
     /** Finds a node by name or id. */
-    private @Nullable Node find(TableSnapshot snapshot, String nameOrId) {
+    private @Nullable Node find(Selection snapshot, String nameOrId) {
         return nodesByName(snapshot).values().stream()
                 .filter(node -> isNamed(node, nameOrId))
                 .findFirst()
@@ -240,7 +263,7 @@ final class CatalogRoutes {
     }
 
     /** Creates each entry when it is needed. {@link Stream#flatMap} would create all entries of a service at once. */
-    private Stream<ServiceEntry> entries(TableSnapshot snapshot) {
+    private Stream<ServiceEntry> entries(Selection snapshot) {
         Iterator<ServiceView> services = snapshot.services().iterator();
         Iterator<ServiceEntry> entries = new Iterator<>() {
             private Iterator<ServiceEntry> service = Collections.emptyIterator();
@@ -281,7 +304,7 @@ final class CatalogRoutes {
         return ServiceEntry.of(instance, agent.datacenter(), index);
     }
 
-    private Stream<ServiceEntry> entriesOf(TableSnapshot snapshot, String node) {
+    private Stream<ServiceEntry> entriesOf(Selection snapshot, String node) {
         return entries(snapshot).filter(entry -> isNamed(entry.node(), node));
     }
 

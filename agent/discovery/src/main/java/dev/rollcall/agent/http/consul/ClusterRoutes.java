@@ -4,9 +4,9 @@ import dev.rollcall.agent.base.Booleans;
 import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.http.consul.TableQueries.Elements;
+import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.net.Authority;
-import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
@@ -28,23 +28,19 @@ final class ClusterRoutes {
     private static final Elements<JsonObject> MEMBERS = new Elements<>(Schema.MEMBERS, member -> member);
 
     private final AgentInfo agent;
-    private final EndpointTable table;
     private final CatalogRoutes catalog;
     private final TableQueries queries;
     private @Nullable Future<JsonArray> cached;
     private long cachedAtNanos;
 
-    ClusterRoutes(AgentInfo agent, EndpointTable table, CatalogRoutes catalog, TableQueries queries) {
+    ClusterRoutes(AgentInfo agent, CatalogRoutes catalog, TableQueries queries) {
         this.agent = agent;
-        this.table = table;
         this.catalog = catalog;
         this.queries = queries;
     }
 
     void leader(RoutingContext context) {
-        if (!queries.isThisDatacenter(context)) {
-            return;
-        }
+        CommonParameters.requireDatacenter(context, agent.datacenter());
         members(context, members -> {
             for (JsonObject member : objects(members)) {
                 if (Boolean.TRUE.equals(member.getBoolean("leader"))) {
@@ -57,9 +53,7 @@ final class ClusterRoutes {
     }
 
     void peers(RoutingContext context) {
-        if (!queries.isThisDatacenter(context)) {
-            return;
-        }
+        CommonParameters.requireDatacenter(context, agent.datacenter());
         members(context, members -> {
             JsonArray peers = new JsonArray();
             for (JsonObject member : objects(members)) {
@@ -75,22 +69,25 @@ final class ClusterRoutes {
     void members(RoutingContext context) {
         boolean onlyServers =
                 Boolean.TRUE.equals(Booleans.parse(context.request().getParam("wan", "")));
-        members(context, members -> {
-            List<JsonObject> all = new ArrayList<>();
-            TreeSet<String> listed = new TreeSet<>();
-            for (JsonObject member : objects(members)) {
-                String name = member.getString("name");
-                if (listed.add(name)) {
-                    all.add(member(name, peerHost(member), "consul"));
-                }
-            }
-            for (Node node : catalog.nodesByName(table.snapshot()).values()) {
-                if (!onlyServers && listed.add(node.name())) {
-                    all.add(member(node.name(), node.address(), "node"));
-                }
-            }
-            queries.select(context, MEMBERS, all::stream, found -> ConsulResponse.json(context, found.toList()));
-        });
+        members(
+                context,
+                members -> TableQueries.read(context, catalog.nodes(), nodes -> {
+                    List<JsonObject> all = new ArrayList<>();
+                    TreeSet<String> listed = new TreeSet<>();
+                    for (JsonObject member : objects(members)) {
+                        String name = member.getString("name");
+                        if (listed.add(name)) {
+                            all.add(member(name, peerHost(member), "consul"));
+                        }
+                    }
+                    for (Node node : nodes) {
+                        if (!onlyServers && listed.add(node.name())) {
+                            all.add(member(node.name(), node.address(), "node"));
+                        }
+                    }
+                    queries.select(
+                            context, MEMBERS, all::stream, found -> ConsulResponse.json(context, found.toList()));
+                }));
     }
 
     void self(RoutingContext context) {

@@ -6,11 +6,10 @@ import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
-import dev.rollcall.agent.http.consul.common.BlockingQueryLimit;
+import dev.rollcall.agent.http.consul.common.BlockingQueries;
 import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.common.ConsulErrors;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
-import dev.rollcall.agent.http.consul.common.WaitingRequests;
 import dev.rollcall.registry.Registry;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpMethod;
@@ -28,7 +27,7 @@ public final class ConsulRoutes {
      * Maximum number of lists being sent; further ones get 503. A change can wake all blocking queries at the same time, so
      * the limit is the same. The client port limits the memory of unread responses.
      */
-    private static final int MAX_LISTS = BlockingQueryLimit.MAX;
+    private static final int MAX_LISTS = BlockingQueries.MAX;
 
     /** As in Consul. */
     static final int MAX_BODY_BYTES = 512 << 10;
@@ -78,12 +77,12 @@ public final class ConsulRoutes {
     private final ServiceRoutes services;
     private final RegistrationRoutes registration;
 
-    public ConsulRoutes(Registry registry, Catalog catalog, AgentInfo agent, BlockingQueryLimit blockingQueries) {
+    public ConsulRoutes(Registry registry, Catalog catalog, AgentInfo agent, BlockingQueries blockingQueries) {
         this.lists = new ListResponses(MAX_LISTS);
-        TableQueries queries = new TableQueries(
-                registry.table(), catalog, agent.datacenter(), lists, new WaitingRequests(blockingQueries));
-        this.catalog = new CatalogRoutes(registry.table(), queries, agent);
-        this.cluster = new ClusterRoutes(agent, registry.table(), this.catalog, queries);
+        TableQueries queries =
+                new TableQueries(registry.table().lookup(), catalog, agent.datacenter(), lists, blockingQueries);
+        this.catalog = new CatalogRoutes(registry.table().lookup(), catalog, queries, agent);
+        this.cluster = new ClusterRoutes(agent, this.catalog, queries);
         this.services = new ServiceRoutes(registry.services(), queries, agent);
         this.registration = new RegistrationRoutes(registry, agent.name());
     }

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.http.consul;
 
+import dev.rollcall.agent.catalog.Selection;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.ServiceView;
-import dev.rollcall.registry.table.TableSnapshot;
 import io.vertx.core.json.Json;
 import java.lang.ref.WeakReference;
 import java.nio.charset.StandardCharsets;
@@ -22,7 +22,7 @@ import java.util.UUID;
 final class ServiceTags {
     private Map<String, Service> services = Map.of();
     /** Weak, like the views, so that instances that the table has dropped are not kept until the next request. */
-    private WeakReference<TableSnapshot> seen = new WeakReference<>(null);
+    private WeakReference<Selection> seen = new WeakReference<>(null);
 
     private Content content = new Content(0, 0);
 
@@ -42,7 +42,7 @@ final class ServiceTags {
     }
 
     /** Returns the same object for all snapshots with the same names and tags. */
-    synchronized Content of(TableSnapshot snapshot) {
+    synchronized Content of(Selection snapshot) {
         if (seen.refersTo(snapshot)) {
             return content;
         }

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.http.consul;
 
-import dev.rollcall.registry.table.TableSnapshot;
+import dev.rollcall.registry.table.Lookup;
 
 /** The indexes that this agent gives to clients, and what it knows about those that clients bring. Thread-safe. */
 final class TableIndexes {
@@ -16,32 +16,32 @@ final class TableIndexes {
     private long highestBeforeRestore;
 
     /** Returns the index of a topic. */
-    synchronized long of(Topic topic, TableSnapshot snapshot) {
-        if (snapshot.generation() > generation) {
-            generation = snapshot.generation();
-            minIndex = snapshot.revision();
+    synchronized <S extends Lookup.Result> long of(Topic<S> topic, S list) {
+        if (list.version().generation() > generation) {
+            generation = list.version().generation();
+            minIndex = list.version().revision();
             highestBeforeRestore = highest;
         }
-        highest = Math.max(highest, latest(snapshot));
-        return Math.max(topic.index().applyAsLong(snapshot), minIndex);
+        highest = Math.max(highest, latest(list.version()));
+        return Math.max(topic.index().applyAsLong(list), minIndex);
     }
 
     /** Whether it is unknown what a client with this index has seen: the index is in the future, or of another history. */
-    synchronized boolean isUnknown(long known, Topic topic, TableSnapshot snapshot) {
-        return known != of(topic, snapshot) && (known > latest(snapshot) || known <= highestBeforeRestore);
+    synchronized <S extends Lookup.Result> boolean isUnknown(long known, Topic<S> topic, S list) {
+        return known != of(topic, list) && (known > latest(list.version()) || known <= highestBeforeRestore);
     }
 
     /**
      * Returns the index for a client that has brought one. A later index of another agent must not decrease. It is not
      * confirmed either, because the client may have got it before a restore that this agent has not seen.
      */
-    long after(long known, Topic topic, TableSnapshot snapshot) {
-        long index = of(topic, snapshot);
-        return known <= index || isUnknown(known, topic, snapshot) ? index : latest(snapshot);
+    <S extends Lookup.Result> long after(long known, Topic<S> topic, S list) {
+        long index = of(topic, list);
+        return known <= index || isUnknown(known, topic, list) ? index : latest(list.version());
     }
 
     /** The index of the table exceeds the revision after a suspect was removed. */
-    private static long latest(TableSnapshot snapshot) {
-        return Math.max(snapshot.revision(), snapshot.index());
+    private static long latest(Lookup.Version version) {
+        return Math.max(version.revision(), version.index());
     }
 }

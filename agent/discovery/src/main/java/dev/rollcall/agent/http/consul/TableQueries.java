@@ -1,17 +1,16 @@
 package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.agent.catalog.Catalog;
-import dev.rollcall.agent.catalog.CatalogException;
 import dev.rollcall.agent.catalog.filter.Filter;
-import dev.rollcall.agent.catalog.filter.FilterException;
 import dev.rollcall.agent.http.ListResponses;
+import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.common.BlockingParameters;
+import dev.rollcall.agent.http.consul.common.BlockingQueries;
 import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
-import dev.rollcall.agent.http.consul.common.WaitingRequests;
 import dev.rollcall.agent.http.discovery.IncompleteLists;
-import dev.rollcall.registry.table.EndpointTable;
-import dev.rollcall.registry.table.TableSnapshot;
+import dev.rollcall.registry.table.Lookup;
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
@@ -37,11 +36,11 @@ final class TableQueries {
     /** Parameters that change the content of an unfiltered response. */
     private static final List<String> CONTENT_PARAMETERS = List.of("passing", "tag", "node-meta", "near", "pretty");
 
-    private final EndpointTable table;
+    private final Lookup lookup;
     private final Catalog catalog;
     private final String datacenter;
     private final ListResponses lists;
-    private final WaitingRequests waiting;
+    private final BlockingQueries waiting;
     private final SharedLists shared = new SharedLists();
     private final TableIndexes indexes = new TableIndexes();
 
@@ -53,9 +52,8 @@ final class TableQueries {
      */
     record Elements<T>(Schema schema, Function<T, JsonObject> json) {}
 
-    TableQueries(
-            EndpointTable table, Catalog catalog, String datacenter, ListResponses lists, WaitingRequests waiting) {
-        this.table = table;
+    TableQueries(Lookup lookup, Catalog catalog, String datacenter, ListResponses lists, BlockingQueries waiting) {
+        this.lookup = lookup;
         this.catalog = catalog;
         this.datacenter = datacenter;
         this.lists = lists;
@@ -63,8 +61,8 @@ final class TableQueries {
     }
 
     /** Responds with a JSON array. */
-    <T> void list(
-            RoutingContext context, Topic topic, Elements<T> elements, Function<TableSnapshot, Stream<T>> content) {
+    <S extends Lookup.Result, T> void list(
+            RoutingContext context, Topic<S> topic, Elements<T> elements, Function<S, Stream<T>> content) {
         ListResponses.Format<T> format = new ListResponses.Format<>(
                 "[",
                 "]",
@@ -108,57 +106,44 @@ final class TableQueries {
      *
      * @param respond sends the response, whose headers are set
      */
-    <T> void query(
+    <S extends Lookup.Result, T> void query(
             RoutingContext context,
-            Topic topic,
+            Topic<S> topic,
             Elements<T> elements,
-            Function<TableSnapshot, Stream<T>> content,
+            Function<S, Stream<T>> content,
             Consumer<Stream<T>> respond) {
-        Filtered<T> filtered = filter(context, elements);
-        if (filtered != null) {
-            await(context, topic, snapshot -> filtered.select(() -> content.apply(snapshot), respond));
-        }
+        JsonFields.Condition filter = filter(context, elements);
+        await(context, topic, list -> select(context, elements, filter, () -> content.apply(list), respond));
     }
 
     /** Selects elements that are not in the table and passes them on. */
     <T> void select(
             RoutingContext context, Elements<T> elements, Supplier<Stream<T>> content, Consumer<Stream<T>> respond) {
-        Filtered<T> filtered = filter(context, elements);
-        if (filtered != null) {
-            filtered.select(content, respond);
-        }
+        select(context, elements, filter(context, elements), content, respond);
     }
 
-    /** Passes on the elements that match the filter of a request. */
-    private interface Filtered<T> {
-        void select(Supplier<Stream<T>> content, Consumer<Stream<T>> respond);
+    private <T> void select(
+            RoutingContext context,
+            Elements<T> elements,
+            JsonFields.@Nullable Condition filter,
+            Supplier<Stream<T>> content,
+            Consumer<Stream<T>> respond) {
+        if (filter == null) {
+            respond.accept(content.get());
+            return;
+        }
+        catalog.run(deadline -> content.get()
+                        .filter(element -> filter.test(elements.json().apply(element), deadline))
+                        .toList())
+                .onSuccess(found -> respond.accept(found.stream()))
+                .onFailure(context::fail);
     }
 
-    /** Parses the filter of a request. If it is invalid, sends the error response and returns null. */
-    private <T> @Nullable Filtered<T> filter(RoutingContext context, Elements<T> elements) {
-        String filter = context.request().getParam("filter", "");
-        if (filter.isBlank()) {
-            return (content, respond) -> respond.accept(content.get());
-        }
-        try {
-            JsonFields.Condition condition = Filter.parse(filter, new JsonFields(elements.schema()));
-            return (content, respond) -> catalog.run(deadline -> content.get()
-                            .filter(element -> condition.test(elements.json().apply(element), deadline))
-                            .toList())
-                    .onSuccess(found -> respond.accept(found.stream()))
-                    .onFailure(failure -> fail(context, failure));
-        } catch (FilterException malformed) {
-            ConsulResponse.error(context, 400, String.valueOf(malformed.getMessage()));
-            return null;
-        }
-    }
-
-    private static void fail(RoutingContext context, Throwable failure) {
-        if (failure instanceof CatalogException unavailable) {
-            ConsulResponse.error(context, 503, String.valueOf(unavailable.getMessage()));
-        } else {
-            context.fail(failure);
-        }
+    /** Parses the filter of a request; null if it has none. */
+    private static JsonFields.@Nullable Condition filter(RoutingContext context, Elements<?> elements) {
+        return hasFilter(context)
+                ? Filter.parse(context.request().getParam("filter"), new JsonFields(elements.schema()))
+                : null;
     }
 
     /** Sends a JSON response in parts. */
@@ -170,74 +155,67 @@ final class TableQueries {
         }
     }
 
-    /**
-     * Waits for a change if the request has an index, sets the response headers, and passes on the snapshot. Sends an
-     * error if a parameter is invalid or if the table is not loaded yet.
-     */
-    void await(RoutingContext context, Topic topic, Consumer<TableSnapshot> respond) {
+    /** Waits for a change if the request has an index, sets the response headers, and passes on the list. */
+    <S extends Lookup.Result> void await(RoutingContext context, Topic<S> topic, Consumer<S> respond) {
         BlockingParameters parameters = BlockingParameters.parse(context);
-        if (parameters == null || !isThisDatacenter(context)) {
-            return;
-        }
-        if (!table.ready().succeeded()) {
-            ConsulResponse.error(context, 503, "this agent has not loaded the services yet: try again");
-            return;
-        }
-        TableSnapshot first = table.snapshot();
+        CommonParameters.requireDatacenter(context, datacenter);
         long known = parameters.index();
-        Runnable sendCurrent = () -> {
-            TableSnapshot snapshot = table.snapshot();
-            if (!CommonParameters.accepts(context, table.isOutdated() ? Math.max(1, table.ageMs()) : 0)) {
-                ConsulResponse.error(context, 500, "No cluster leader");
+        read(context, topic.read().get(), first -> {
+            if (!parameters.isBlocking() || indexes.of(topic, first) > known) {
+                respond(context, topic, known, respond);
                 return;
             }
-            String service = topic.service();
-            if (service != null && snapshot.isLeftOut(service)) {
-                ConsulResponse.error(context, 503, IncompleteLists.leftOut(service));
-                return;
-            }
-            IncompleteLists.mark(context, service == null ? snapshot.isIncomplete() : snapshot.isIncomplete(service));
-            setHeaders(context, indexes.after(known, topic, snapshot));
-            respond.accept(snapshot);
-        };
-        Runnable send = !context.request().params().contains("consistent") || table.isOutdated()
-                ? sendCurrent
-                : () -> table.confirm()
-                        .onFailure(cause -> ConsulResponse.error(context, 500, "No cluster leader"))
-                        .onSuccess(confirmed -> sendCurrent.run());
-        if (!parameters.isBlocking() || indexes.of(topic, first) > known) {
-            send.run();
-            return;
-        }
-        waiting.await(
-                context,
-                indexes.isUnknown(known, topic, first)
-                        ? Math.min(UNKNOWN_INDEX_WAIT_MS, parameters.waitMs())
-                        : parameters.timeoutMs(),
-                listener -> topic.subscribe().apply(listener)::close,
-                () -> {
-                    TableSnapshot snapshot = table.snapshot();
-                    return indexes.of(topic, snapshot) > known || snapshot.generation() != first.generation();
-                },
-                send);
+            long generation = first.version().generation();
+            waiting.await(
+                    context,
+                    indexes.isUnknown(known, topic, first)
+                            ? Math.min(UNKNOWN_INDEX_WAIT_MS, parameters.waitMs())
+                            : parameters.timeoutMs(),
+                    wake -> topic.subscribe()
+                            .apply(() -> read(context, topic.read().get(), list -> {
+                                if (indexes.of(topic, list) > known
+                                        || list.version().generation() != generation) {
+                                    wake.run();
+                                }
+                            }))::close,
+                    changed -> respond(context, topic, known, respond));
+        });
     }
 
-    /** Checks the parameter {@code dc}. If it names another datacenter, sends the error response and returns false. */
-    boolean isThisDatacenter(RoutingContext context) {
-        String requested = context.request().getParam("dc", "");
-        if (requested.isEmpty() || requested.equalsIgnoreCase(datacenter)) {
-            return true;
-        }
-        ConsulResponse.error(
-                context, 500, "No path to datacenter '" + requested + "': this agent serves '" + datacenter + "' only");
-        return false;
+    private <S extends Lookup.Result> void respond(
+            RoutingContext context, Topic<S> topic, long known, Consumer<S> respond) {
+        boolean confirm = context.request().params().contains("consistent") && !lookup.isOutdated();
+        Future<Void> confirmed =
+                confirm ? lookup.confirm().recover(cause -> Future.failedFuture(noLeader())) : Future.succeededFuture();
+        read(context, confirmed.compose(quorum -> topic.read().get()), list -> {
+            if (!CommonParameters.accepts(context, lookup.isOutdated() ? Math.max(1, lookup.ageMs()) : 0)) {
+                throw noLeader();
+            }
+            IncompleteLists.mark(
+                    context, (list instanceof Lookup.Found found ? IncompleteLists.require(found) : list).incomplete());
+            setHeaders(context, indexes.after(known, topic, list));
+            respond.accept(list);
+        });
+    }
+
+    private static RejectedException noLeader() {
+        return new RejectedException(500, "No cluster leader");
+    }
+
+    /** Passes on a result. Its failure, or an exception of the receiver, fails the request. */
+    static <T> void read(RoutingContext context, Future<T> result, Consumer<T> receiver) {
+        result.map(value -> {
+                    receiver.accept(value);
+                    return true;
+                })
+                .onFailure(context::fail);
     }
 
     private void setHeaders(RoutingContext context, long index) {
-        boolean outdated = table.isOutdated();
+        boolean outdated = lookup.isOutdated();
         // Clients reject responses beyond a maximum age, so the few seconds between two queries of the store are not
         // reported.
-        new ConsulResponse.Meta(index, outdated ? table.ageMs() : 0, !outdated).set(context);
+        new ConsulResponse.Meta(index, outdated ? lookup.ageMs() : 0, !outdated).set(context);
         boolean stale = outdated || context.request().params().contains("stale");
         context.response().putHeader("X-Consul-Effective-Consistency", stale ? "stale" : "leader");
     }

@@ -5,7 +5,7 @@ import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.local.RegistrationState;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.Subscription;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -21,11 +21,11 @@ final class TableSync {
     private static final long MAX_WAIT_MS = 2_000;
 
     private final LocalServices services;
-    private final EndpointTable table;
+    private final Lookup table;
 
     TableSync(Registry registry) {
         this.services = registry.services();
-        this.table = registry.table();
+        this.table = registry.table().lookup();
     }
 
     /**
@@ -53,17 +53,22 @@ final class TableSync {
     }
 
     private Future<Boolean> isShown(String service, String id) {
-        return services.list().map(all -> {
-            List<Instance> listed = table.snapshot().service(service).instances();
-            for (LocalService local : all) {
-                Instance instance = local.instance();
-                if (instance.service().equals(service) && instance.id().equals(id)) {
-                    return !local.addressKnown()
-                            || local.state() == RegistrationState.CONFLICT
-                            || listed.contains(instance);
-                }
-            }
-            return listed.stream().noneMatch(instance -> instance.id().equals(id));
-        });
+        return services.list()
+                .compose(all -> table.find(service)
+                        .map(found -> found.view().instances())
+                        .otherwise(List.of())
+                        .map(listed -> {
+                            for (LocalService local : all) {
+                                Instance instance = local.instance();
+                                if (instance.service().equals(service)
+                                        && instance.id().equals(id)) {
+                                    return !local.addressKnown()
+                                            || local.state() == RegistrationState.CONFLICT
+                                            || listed.contains(instance);
+                                }
+                            }
+                            return listed.stream()
+                                    .noneMatch(instance -> instance.id().equals(id));
+                        }));
     }
 }

@@ -44,7 +44,7 @@ final class AgentHandlers {
 
     void drain(RoutingContext context, Buffer received) {
         JsonObject body = parse(context, received);
-        boolean wait = Parameters.flag(context, "wait");
+        boolean wait = Parameters.exactFlag(context, "wait");
         if (body == null) {
             return;
         }

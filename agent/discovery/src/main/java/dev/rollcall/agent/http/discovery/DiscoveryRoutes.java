@@ -1,9 +1,8 @@
 package dev.rollcall.agent.http.discovery;
 
 import dev.rollcall.agent.catalog.Catalog;
-import dev.rollcall.agent.catalog.CatalogException;
+import dev.rollcall.agent.catalog.QueryFailures;
 import dev.rollcall.agent.catalog.Selection;
-import dev.rollcall.agent.catalog.filter.FilterException;
 import dev.rollcall.agent.http.AllowedMethods;
 import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.ListResponses;
@@ -12,16 +11,16 @@ import dev.rollcall.agent.http.Problem;
 import dev.rollcall.agent.http.RequestFailures;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
+import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.dns.DnsAnswer;
 import dev.rollcall.registry.dns.DnsResolver;
 import dev.rollcall.registry.dns.DnsZone;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.Subscription;
-import dev.rollcall.registry.table.TableSnapshot;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import io.vertx.core.Future;
@@ -40,7 +39,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,7 +69,8 @@ public final class DiscoveryRoutes {
             DnsRecordType.NS,
             DnsRecordType.SOA);
 
-    private final EndpointTable table;
+    private final Lookup lookup;
+    private final LossConfirmationHandler losses;
     private final Catalog catalog;
     private final DnsResolver dns;
     private final AgentHandlers agent;
@@ -83,7 +82,7 @@ public final class DiscoveryRoutes {
     /** Bodies are short enough to count as part of their connection. */
     private final BodyReader bodies = new BodyReader(new BodyMemory(Long.MAX_VALUE), AgentHandlers.MAX_BODY_BYTES);
 
-    private final EventEncoder<TableSnapshot> listEvents = new EventEncoder<>("services", ResponseBodies::changes);
+    private final EventEncoder<Selection> listEvents = new EventEncoder<>("services", ResponseBodies::changes);
     private final EventEncoder<ServiceView> endpointEvents = serviceEvents(false);
     private final EventEncoder<ServiceView> instanceEvents = serviceEvents(true);
 
@@ -101,7 +100,8 @@ public final class DiscoveryRoutes {
     }
 
     DiscoveryRoutes(Registry registry, Catalog catalog, DnsResolver dns, AgentView agent, Limits limits) {
-        this.table = registry.table();
+        this.lookup = registry.table().lookup();
+        this.losses = new LossConfirmationHandler(registry.table()::confirmLosses);
         this.catalog = catalog;
         this.dns = dns;
         this.agent = new AgentHandlers(registry.services(), agent, catalog);
@@ -134,7 +134,7 @@ public final class DiscoveryRoutes {
         get(router, "/v1/agent").handler(agent::show);
         get(router, "/resolve").handler(this::resolve);
         post(router, "/v1/agent/drain").handler(context -> withBody(context, body -> agent.drain(context, body)));
-        post(router, CONFIRM).handler(new LossConfirmationHandler(table)::confirm);
+        post(router, CONFIRM).handler(losses::confirm);
         for (String path : new String[] {
             "/v1/services", "/v1/services/:name", "/v1/instances", "/v1/prometheus/targets", "/v1/agent", "/resolve"
         }) {
@@ -170,29 +170,29 @@ public final class DiscoveryRoutes {
                     context,
                     listEvents,
                     "services",
-                    () -> table.snapshot().isIncomplete(),
-                    listener -> table.subscribeAll(() -> listener.accept(table.snapshot(), false)));
+                    () -> isIncomplete(catalog.all()),
+                    listener -> catalog.subscribe(() -> catalog.all().onSuccess(all -> listener.accept(all, false))));
         } else {
             selectAll(
                     context,
-                    (selection, incomplete) -> send(context, lookups, ResponseBodies.services(selection), incomplete));
+                    selection -> send(context, lookups, ResponseBodies.services(selection), selection.incomplete()));
         }
     }
 
     private void instances(RoutingContext context) {
         selectAll(
                 context,
-                (selection, incomplete) -> send(context, lists, ResponseBodies.instances(selection), incomplete));
+                selection -> send(context, lists, ResponseBodies.instances(selection), selection.incomplete()));
     }
 
     private void prometheusTargets(RoutingContext context) {
         ListResponses.Format<Instance> format = new ListResponses.Format<>(
                 "[", instance -> PrometheusTargets.encode(instance).encode(), "]");
-        selectAll(context, (selection, incomplete) -> {
+        selectAll(context, selection -> {
             Iterator<Instance> targets = ResponseBodies.allOf(selection).stream()
                     .filter(instance -> instance.port() != 0)
                     .iterator();
-            send(context, lists, format.parts(targets), incomplete);
+            send(context, lists, format.parts(targets), selection.incomplete());
         });
     }
 
@@ -209,41 +209,24 @@ public final class DiscoveryRoutes {
         }
     }
 
-    /** Selects among all services. A filter reads a later snapshot, which can be incomplete as well. */
-    private void selectAll(RoutingContext context, BiConsumer<Selection, Boolean> respond) {
-        if (isReady(context)) {
-            TableSnapshot snapshot = table.snapshot();
-            boolean incomplete = snapshot.isIncomplete();
-            select(
-                    context,
-                    () -> Future.succeededFuture(new Selection(snapshot.index(), snapshot.services())),
-                    catalog::query,
-                    selection -> respond.accept(
-                            selection, incomplete || table.snapshot().isIncomplete()));
-        }
+    private void selectAll(RoutingContext context, Handler<Selection> respond) {
+        catalog.all()
+                .compose(all -> filtered(context, all, catalog::query))
+                .onSuccess(respond)
+                .onFailure(context::fail);
     }
 
-    /** Responds with the data that matches the filter of the request, or with all data if there is no filter. */
-    private <T> void select(
-            RoutingContext context, Supplier<Future<T>> all, Function<String, Future<T>> filtered, Handler<T> respond) {
+    /** Returns the data that matches the filter of the request, or all data if there is no filter. */
+    private <T> Future<T> filtered(RoutingContext context, T all, Function<String, Future<T>> query) {
         String filter = context.request().getParam("filter", "");
         if (!filter.isBlank() && !catalog.isEnabled()) {
-            new Problem(501, "filtered queries are disabled on this agent (--catalog=off)").send(context);
-            return;
+            throw new RejectedException(501, "filtered queries are disabled on this agent (--catalog=off)");
         }
-        (filter.isBlank() ? all.get() : filtered.apply(filter))
-                .onSuccess(respond)
-                .onFailure(cause -> {
-                    if (cause instanceof FilterException malformed) {
-                        Problem.badRequest(String.valueOf(malformed.getMessage()))
-                                .send(context);
-                    } else if (cause instanceof CatalogException unavailable) {
-                        Problem.unavailable(String.valueOf(unavailable.getMessage()))
-                                .send(context);
-                    } else {
-                        context.fail(cause);
-                    }
-                });
+        return filter.isBlank() ? Future.succeededFuture(all) : query.apply(filter);
+    }
+
+    private static boolean isIncomplete(Future<? extends Lookup.Result> list) {
+        return list.succeeded() && list.result().incomplete();
     }
 
     private void service(RoutingContext context) {
@@ -254,35 +237,28 @@ public final class DiscoveryRoutes {
                     .send(context);
             return;
         }
-        boolean all = Parameters.flag(context, "all");
+        boolean all = Parameters.exactFlag(context, "all");
         if (isStream(context)) {
             stream(
                     context,
                     all ? instanceEvents : endpointEvents,
                     name,
-                    () -> table.snapshot().isIncomplete(name),
-                    listener -> table.subscribe(name, listener::accept));
-        } else if (isReady(context)) {
+                    () -> isIncomplete(lookup.find(name)),
+                    listener -> lookup.subscribe(name, listener::accept));
+        } else {
             lookUp(context, name, all);
         }
     }
 
     private void lookUp(RoutingContext context, String name, boolean all) {
-        TableSnapshot snapshot = table.snapshot();
-        if (snapshot.isLeftOut(name)) {
-            Problem.unavailable(IncompleteLists.leftOut(name)).send(context);
-            return;
-        }
-        boolean incomplete = snapshot.isIncomplete(name);
-        select(
-                context,
-                () -> Future.succeededFuture(snapshot.service(name)),
-                filter -> catalog.query(name, filter),
-                view -> send(
-                        context,
-                        lookups,
-                        ResponseBodies.service(view, all),
-                        incomplete || table.snapshot().isIncomplete(name)));
+        lookup.find(name)
+                .compose(found -> filtered(
+                                context,
+                                IncompleteLists.require(found).view(),
+                                filter -> catalog.query(found.view(), filter))
+                        .onSuccess(
+                                view -> send(context, lookups, ResponseBodies.service(view, all), found.incomplete())))
+                .onFailure(context::fail);
     }
 
     private static boolean isStream(RoutingContext context) {
@@ -308,7 +284,7 @@ public final class DiscoveryRoutes {
                     .send(context);
             return;
         }
-        new EventStream<>(context, table, incomplete, encoder, limits.heartbeatMs(), streams::decrementAndGet)
+        new EventStream<>(context, lookup, incomplete, encoder, limits.heartbeatMs(), streams::decrementAndGet)
                 .open(title, subscribe);
     }
 
@@ -327,22 +303,23 @@ public final class DiscoveryRoutes {
                     .send(context);
             return;
         }
-        if (isReady(context)) {
-            respond(context, lookUp(name, type).toJson());
+        if (lookup.version() == null) {
+            throw new Lookup.NotLoadedException();
         }
+        lookUp(name, type).onSuccess(answer -> respond(context, answer.toJson()));
     }
 
     /** A name that looks complete but has no records may be a short one: {@code orders.}, or a service named rollcall. */
-    private DnsAnswer lookUp(String name, DnsRecordType type) {
-        DnsAnswer answer = dns.resolveShort(name, type);
-        if (!answer.answers().isEmpty()) {
-            return answer;
-        }
-        DnsAnswer service = dns.resolveShort(
-                name + (name.endsWith(".") ? "" : ".") + "service." + DnsZone.DEFAULT_DOMAIN + ".", type);
-        boolean exists =
-                service.code().equals(DnsResponseCode.NOERROR) && !answer.code().equals(DnsResponseCode.NOERROR);
-        return exists || !service.answers().isEmpty() ? service : answer;
+    private Future<DnsAnswer> lookUp(String name, DnsRecordType type) {
+        String completed = name + (name.endsWith(".") ? "" : ".") + "service." + DnsZone.DEFAULT_DOMAIN + ".";
+        return dns.lookUpShort(name, type)
+                .compose(answer -> !answer.answers().isEmpty()
+                        ? Future.succeededFuture(answer)
+                        : dns.lookUpShort(completed, type).map(service -> {
+                            boolean exists = service.code().equals(DnsResponseCode.NOERROR)
+                                    && !answer.code().equals(DnsResponseCode.NOERROR);
+                            return exists || !service.answers().isEmpty() ? service : answer;
+                        }));
     }
 
     /** Returns a record type by name or number; null if it is not supported. */
@@ -356,15 +333,6 @@ public final class DiscoveryRoutes {
         return null;
     }
 
-    private boolean isReady(RoutingContext context) {
-        if (table.ready().succeeded()) {
-            return true;
-        }
-        Problem.unavailable("this agent has not loaded the services yet: try again")
-                .send(context);
-        return false;
-    }
-
     private void respond(RoutingContext context, JsonObject body) {
         head(context);
         json(context, body);
@@ -372,7 +340,7 @@ public final class DiscoveryRoutes {
 
     private void head(RoutingContext context) {
         // Lookups work without a quorum, even after a restart. The Age header shows how old the data is.
-        jsonHead(context).putHeader("Age", Long.toString(table.ageMs() / 1_000));
+        jsonHead(context).putHeader("Age", Long.toString(lookup.ageMs() / 1_000));
     }
 
     static void json(RoutingContext context, JsonObject body) {
@@ -386,6 +354,8 @@ public final class DiscoveryRoutes {
     }
 
     private static void fail(RoutingContext context) {
-        RequestFailures.respond(context, AgentHandlers.MAX_BODY_BYTES, Problem::send);
+        if (!QueryFailures.respond(context, Problem::send)) {
+            RequestFailures.respond(context, AgentHandlers.MAX_BODY_BYTES, Problem::send);
+        }
     }
 }

@@ -3,7 +3,7 @@ package dev.rollcall.agent.http.discovery;
 import dev.rollcall.agent.http.ClientDisconnect;
 import dev.rollcall.agent.http.body.PacedResponse;
 import dev.rollcall.agent.http.discovery.EventEncoder.Quality;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.Subscription;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
@@ -34,7 +34,7 @@ final class EventStream<T> {
     private final RoutingContext context;
     private final HttpServerResponse response;
     private final PacedResponse paced;
-    private final EndpointTable table;
+    private final Lookup lookup;
     private final BooleanSupplier incomplete;
     private final EventEncoder<T> encoder;
     private final long heartbeatMs;
@@ -59,7 +59,7 @@ final class EventStream<T> {
      */
     EventStream(
             RoutingContext context,
-            EndpointTable table,
+            Lookup lookup,
             BooleanSupplier incomplete,
             EventEncoder<T> encoder,
             long heartbeatMs,
@@ -67,7 +67,7 @@ final class EventStream<T> {
         this.context = context;
         this.response = context.response();
         this.paced = new PacedResponse(context.request());
-        this.table = table;
+        this.lookup = lookup;
         this.incomplete = incomplete;
         this.encoder = encoder;
         this.heartbeatMs = heartbeatMs;
@@ -137,7 +137,7 @@ final class EventStream<T> {
 
     private Quality quality() {
         return new Quality(
-                table.isOutdated() ? table.ageMs() / 1_000 : EventEncoder.CURRENT, incomplete.getAsBoolean());
+                lookup.isOutdated() ? lookup.ageMs() / 1_000 : EventEncoder.CURRENT, incomplete.getAsBoolean());
     }
 
     private void write(Buffer text) {

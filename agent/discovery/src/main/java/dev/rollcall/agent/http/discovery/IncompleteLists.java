@@ -1,5 +1,7 @@
 package dev.rollcall.agent.http.discovery;
 
+import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.registry.table.Lookup;
 import io.vertx.ext.web.RoutingContext;
 
 /** Tells clients that a list may lack instances, because the endpoint table has reached its limit in bytes. */
@@ -13,9 +15,19 @@ public final class IncompleteLists {
         }
     }
 
-    /** Returns the error for a service whose list would be empty only because of the limit. */
-    public static String leftOut(String service) {
-        return "this agent has no memory for the instances of " + service
-                + " (see rollcall_table_limit_bytes): ask another agent, give this one more memory, or remove instances";
+    /**
+     * Returns its argument.
+     *
+     * @throws RejectedException if the list is empty only because of the limit
+     */
+    public static Lookup.Found require(Lookup.Found found) {
+        if (found.isLeftOut()) {
+            throw new RejectedException(
+                    503,
+                    "this agent has no memory for the instances of "
+                            + found.view().name()
+                            + " (see rollcall_table_limit_bytes): ask another agent, give this one more memory, or remove instances");
+        }
+        return found;
     }
 }

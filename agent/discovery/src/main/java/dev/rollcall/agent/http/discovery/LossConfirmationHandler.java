@@ -3,9 +3,10 @@ package dev.rollcall.agent.http.discovery;
 import dev.rollcall.agent.http.Problem;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.registry.model.DnsLabel;
-import dev.rollcall.registry.table.EndpointTable;
+import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -13,10 +14,10 @@ import org.slf4j.LoggerFactory;
 final class LossConfirmationHandler {
     private static final Logger LOG = LoggerFactory.getLogger(LossConfirmationHandler.class);
 
-    private final EndpointTable table;
+    private final Function<String, Future<Integer>> confirmLosses;
 
-    LossConfirmationHandler(EndpointTable table) {
-        this.table = table;
+    LossConfirmationHandler(Function<String, Future<Integer>> confirmLosses) {
+        this.confirmLosses = confirmLosses;
     }
 
     void confirm(RoutingContext context) {
@@ -25,7 +26,8 @@ final class LossConfirmationHandler {
             Problem.badRequest("'" + service + "' is not a service name").send(context);
             return;
         }
-        table.confirmLosses(service)
+        confirmLosses
+                .apply(service)
                 .onSuccess(removed -> {
                     LOG.info(
                             "{}: the loss of instances was confirmed by a request, {} suspects removed",

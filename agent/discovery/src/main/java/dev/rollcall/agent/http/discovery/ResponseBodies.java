@@ -10,7 +10,6 @@ import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.table.ServiceView;
-import dev.rollcall.registry.table.TableSnapshot;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -67,7 +66,7 @@ final class ResponseBodies {
      * instances; null if there are none. Without such a list, returns all services as a {@code reset}.
      */
     @SuppressWarnings("ReferenceEquality") // unchanged views are identical objects
-    static @Nullable ListBody<?> changes(@Nullable TableSnapshot lastSent, TableSnapshot snapshot, boolean reset) {
+    static @Nullable ListBody<?> changes(@Nullable Selection lastSent, Selection snapshot, boolean reset) {
         Map<String, ServiceView> known = new HashMap<>();
         if (lastSent != null) {
             lastSent.services().forEach(view -> known.put(view.name(), view));
@@ -81,7 +80,7 @@ final class ResponseBodies {
         if (lastSent != null && changed.isEmpty() && known.isEmpty()) {
             return null;
         }
-        return services(new Selection(snapshot.index(), changed))
+        return services(snapshot.with(changed))
                 .put("removed", new JsonArray(new ArrayList<>(known.keySet())))
                 .put("reset", lastSent == null);
     }

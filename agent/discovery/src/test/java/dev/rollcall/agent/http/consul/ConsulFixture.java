@@ -4,7 +4,7 @@ import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.etcd.rpc.MemoryBackend;
 import dev.rollcall.agent.grpc.ServerTransport;
-import dev.rollcall.agent.http.consul.common.BlockingQueryLimit;
+import dev.rollcall.agent.http.consul.common.BlockingQueries;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.registry.Registry;
@@ -51,7 +51,7 @@ final class ConsulFixture implements AutoCloseable {
     final Registry registry;
     final ConsulRoutes routes;
     final HttpServer server;
-    final BlockingQueryLimit blockingQueries = new BlockingQueryLimit(MAX_WAITING);
+    final BlockingQueries blockingQueries = new BlockingQueries(MAX_WAITING);
     private final Catalog catalog;
     private final KeyValue store;
     private final HttpClient client = vertx.createHttpClient();

@@ -1,11 +1,11 @@
 package dev.rollcall.agent.http.consul.common;
 
 import dev.rollcall.agent.base.GoDuration;
+import dev.rollcall.agent.http.body.RejectedException;
 import io.vertx.core.MultiMap;
 import io.vertx.ext.web.RoutingContext;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Parameters {@code index} and {@code wait} of a blocking query, which responds when the index of the data exceeds
@@ -20,17 +20,16 @@ public record BlockingParameters(long index, long waitMs) {
     /** Queries that were opened together end at different times within this part of the wait time. */
     private static final int JITTER_PART = 16;
 
-    /** Parses the parameters of a request. If they are invalid, sends the error response and returns null. */
-    public static @Nullable BlockingParameters parse(RoutingContext context) {
+    /** @throws RejectedException if the parameters of the request are invalid */
+    public static BlockingParameters parse(RoutingContext context) {
         MultiMap parameters = context.request().params();
         long waitMs = DEFAULT_WAIT_MS;
         String wait = parameters.get("wait");
         if (wait != null && !wait.isEmpty()) {
             Duration duration = GoDuration.parse(wait);
             if (duration == null) {
-                ConsulResponse.error(
-                        context, 400, "Invalid wait time: use a number with a unit, for example wait=30s or wait=5m");
-                return null;
+                throw new RejectedException(
+                        400, "Invalid wait time: use a number with a unit, for example wait=30s or wait=5m");
             }
             waitMs = duration.isZero() ? DEFAULT_WAIT_MS : Math.max(1, Math.min(duration.toMillis(), MAX_WAIT_MS));
         }
@@ -38,8 +37,7 @@ public record BlockingParameters(long index, long waitMs) {
         try {
             return new BlockingParameters(index == null || index.isEmpty() ? 0 : Long.parseUnsignedLong(index), waitMs);
         } catch (NumberFormatException invalid) {
-            ConsulResponse.error(context, 400, "Invalid index: use the value of X-Consul-Index of the last response");
-            return null;
+            throw new RejectedException(400, "Invalid index: use the value of X-Consul-Index of the last response");
         }
     }
 

@@ -35,6 +35,15 @@ public final class CommonParameters {
         context.next();
     }
 
+    /** @throws RejectedException if the parameter {@code dc} names another datacenter */
+    public static void requireDatacenter(RoutingContext context, String datacenter) {
+        String requested = context.request().getParam("dc", "");
+        if (!requested.isEmpty() && !requested.equalsIgnoreCase(datacenter)) {
+            throw new RejectedException(
+                    500, "No path to datacenter '" + requested + "': this agent serves '" + datacenter + "' only");
+        }
+    }
+
     /**
      * Whether {@code consistent} and {@code max_stale} allow data of this age.
      *

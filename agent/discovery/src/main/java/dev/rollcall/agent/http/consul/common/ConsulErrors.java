@@ -1,6 +1,7 @@
 package dev.rollcall.agent.http.consul.common;
 
 import dev.rollcall.agent.base.GrpcStatus;
+import dev.rollcall.agent.catalog.QueryFailures;
 import dev.rollcall.agent.http.RequestFailures;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.http.body.RejectedException;
@@ -14,6 +15,9 @@ public final class ConsulErrors {
 
     /** Responds to a failed request, whose body was read with this limit. */
     public static void send(RoutingContext context, int maxBodyBytes) {
+        if (QueryFailures.respond(context, ConsulResponse::error)) {
+            return;
+        }
         Throwable cause = context.failure();
         EtcdException error = StoreErrors.of(cause);
         if ((error != null || cause instanceof RejectedException)

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.http.consul.kv;
 
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.http.StoreErrors;
@@ -8,7 +9,7 @@ import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.kv.query.RangePages;
 import dev.rollcall.agent.store.ContextLoop;
 import dev.rollcall.net.store.LeaseKeeper;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.Subscription;
 import dev.rollcall.storage.api.KeyValue;
@@ -47,7 +48,8 @@ final class AgentSessions {
     private final Vertx vertx;
     private final ContextLoop loop;
     private final EtcdClient client;
-    private final EndpointTable table;
+    private final Lookup lookup;
+    private final Catalog catalog;
     private final String node;
     private final Map<String, Tracked> sessions = new ConcurrentHashMap<>();
     private final AtomicInteger units = new AtomicInteger();
@@ -57,11 +59,12 @@ final class AgentSessions {
     private final AtomicBoolean loading = new AtomicBoolean();
 
     /** @param node name of this agent */
-    AgentSessions(Vertx vertx, EtcdClient client, EndpointTable table, String node) {
+    AgentSessions(Vertx vertx, EtcdClient client, Lookup lookup, Catalog catalog, String node) {
         this.vertx = vertx;
         this.loop = new ContextLoop(vertx.getOrCreateContext());
         this.client = client;
-        this.table = table;
+        this.lookup = lookup;
+        this.catalog = catalog;
         this.node = node;
         this.timer = vertx.setPeriodic(1, REVIEW_MS, tick -> review());
     }
@@ -79,8 +82,8 @@ final class AgentSessions {
         return 1 + session.encode().size() / UNIT_BYTES;
     }
 
-    /** @throws RejectedException if a check of a new session is missing or critical, or if there are too many sessions */
-    void admit(Session session) {
+    /** Fails if a check of a new session is missing or critical, or if there are too many sessions. */
+    Future<Void> admit(Session session) {
         if (isNeededBy(session) && units.get() + units(session) > MAX_SESSIONS) {
             throw new RejectedException(
                     503,
@@ -88,15 +91,19 @@ final class AgentSessions {
                             + "): add a TTL, or destroy sessions");
         }
         if (session.serviceChecks().isEmpty()) {
-            return;
+            return Future.succeededFuture();
         }
-        if (table.isStale()) {
-            throw new RejectedException(503, "this agent has not loaded the health checks yet: try again");
-        }
-        String failure = SessionChecks.of(session, table.snapshot().services()).failure();
-        if (failure != null) {
-            throw new RejectedException(500, failure);
-        }
+        return checks(session)
+                .compose(state -> state.failure() == null
+                        ? Future.succeededFuture()
+                        : Future.failedFuture(new RejectedException(500, state.failure())));
+    }
+
+    private Future<SessionChecks.State> checks(Session session) {
+        return lookup.isStale()
+                ? Future.failedFuture(
+                        new RejectedException(503, "this agent has not loaded the health checks yet: try again"))
+                : catalog.all().map(all -> SessionChecks.of(session, all.services()));
     }
 
     /** Fails if the user of this agent may not renew or end a session that another user has created. */
@@ -205,15 +212,19 @@ final class AgentSessions {
 
         /** Subscribes to the checks, as soon as they are registered. */
         private void observe() {
-            if (closed || !subscriptions.isEmpty() || session.serviceChecks().isEmpty() || table.isStale()) {
+            if (!closed && subscriptions.isEmpty() && !session.serviceChecks().isEmpty()) {
+                checks(session).onSuccess(this::observe);
+            }
+        }
+
+        private synchronized void observe(SessionChecks.State state) {
+            if (closed || !subscriptions.isEmpty()) {
                 return;
             }
-            SessionChecks.State state =
-                    SessionChecks.of(session, table.snapshot().services());
             if (state.failure() == null) {
                 state.services()
                         .forEach(name -> subscriptions.add(
-                                table.subscribe(name, (view, reset) -> changed(view, state.services()))));
+                                lookup.subscribe(name, (view, reset) -> changed(view, state.services()))));
             } else if (state.conclusive() || graceReviews-- <= 0) {
                 fail(state.failure());
             }
@@ -221,14 +232,17 @@ final class AgentSessions {
 
         /** @param view as delivered, because the check may pass again in the current snapshot */
         private void changed(ServiceView view, Set<String> services) {
-            List<ServiceView> views = services.stream()
-                    .map(name ->
-                            name.equals(view.name()) ? view : table.snapshot().service(name))
+            List<Future<ServiceView>> views = services.stream()
+                    .map(name -> name.equals(view.name())
+                            ? Future.succeededFuture(view)
+                            : lookup.find(name).map(Lookup.Found::view))
                     .toList();
-            String failure = SessionChecks.of(session, views).failure();
-            if (failure != null) {
-                fail(failure);
-            }
+            Future.all(views).onSuccess(all -> {
+                String failure = SessionChecks.of(session, all.list()).failure();
+                if (failure != null) {
+                    fail(failure);
+                }
+            });
         }
 
         private synchronized void fail(String failure) {

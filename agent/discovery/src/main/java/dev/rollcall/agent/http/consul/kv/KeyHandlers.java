@@ -3,14 +3,13 @@ package dev.rollcall.agent.http.consul.kv;
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.http.PartStream;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
-import dev.rollcall.agent.http.consul.kv.query.ListResponse;
-import dev.rollcall.agent.http.consul.kv.query.ListSource;
-import dev.rollcall.agent.http.consul.kv.query.PartWriter;
 import dev.rollcall.agent.http.consul.kv.query.QueryRunner;
+import dev.rollcall.agent.http.consul.kv.query.StoreList;
 import dev.rollcall.storage.api.KeyValue;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
@@ -52,27 +51,30 @@ final class KeyHandlers {
                             : context.request().getParam("seperator", ""));
             queries.run(context, List.of(KeyRange.prefix(StoreKeys.value(key))), mode -> {
                 KeyList names = new KeyList(client, key, separator, mode.stale());
-                return list(context, mode, names, key.isEmpty());
+                return StoreList.send(context, mode, names, memory, key.isEmpty());
             });
         } else if (parameters.contains("recurse")) {
             queries.run(
                     context,
                     List.of(KeyRange.prefix(StoreKeys.value(key)), KeyRange.prefix(StoreKeys.lock(key))),
-                    mode -> list(context, mode, new EntryList(client, key, mode.stale()), false));
+                    mode -> StoreList.send(context, mode, new EntryList(client, key, mode.stale()), memory, false));
         } else {
             requireKey(key);
             queries.run(
                     context,
                     List.of(KeyRange.key(StoreKeys.value(key)), KeyRange.key(StoreKeys.lock(key))),
-                    mode -> memory.hold(
-                            KvRoutes.MAX_VALUE_BYTES,
-                            () -> keys.read(key, mode.stale()).compose(state -> {
-                                if (state.isUnchangedSince(mode.awaitedIndex())) {
-                                    return Future.failedFuture(new QueryRunner.Unchanged(state.revision()));
-                                }
-                                mode.setHeaders(context, state.revision());
-                                return entry(context, state);
-                            })));
+                    mode -> PartStream.send(
+                            context,
+                            () -> memory.queued() > 0,
+                            stream -> memory.hold(
+                                    KvRoutes.MAX_VALUE_BYTES,
+                                    () -> keys.read(key, mode.stale()).compose(state -> {
+                                        if (state.isUnchangedSince(mode.awaitedIndex())) {
+                                            return Future.failedFuture(new QueryRunner.Unchanged(state.revision()));
+                                        }
+                                        mode.setHeaders(context, state.revision());
+                                        return entry(context, state, stream);
+                                    }))));
         }
     }
 
@@ -82,24 +84,11 @@ final class KeyHandlers {
         }
     }
 
-    /** @param allowEmpty whether an empty list is a result, and not an error */
-    private Future<Void> list(RoutingContext context, QueryRunner.Mode mode, ListSource source, boolean allowEmpty) {
-        return new ListResponse(context, source, memory).send(empty -> {
-            mode.setHeaders(context, source.revision());
-            if (empty && !allowEmpty) {
-                notFound(context);
-                return false;
-            }
-            ConsulResponse.jsonHead(context);
-            return true;
-        });
-    }
-
     private static Future<Void> notFound(RoutingContext context) {
         return context.response().setStatusCode(404).end();
     }
 
-    private Future<Void> entry(RoutingContext context, KeyState state) {
+    private Future<Void> entry(RoutingContext context, KeyState state, PartStream stream) {
         KeyValue value = state.value();
         if (value == null) {
             return notFound(context);
@@ -110,14 +99,12 @@ final class KeyHandlers {
                     .putHeader(HttpHeaders.CONTENT_TYPE, "text/plain")
                     .putHeader("X-Content-Type-Options", "nosniff")
                     .putHeader("Content-Security-Policy", "sandbox");
-            return new PartWriter(context, memory)
-                    .write(Buffer.buffer(value.getValue().toByteArray()), true);
+            return stream.write(Buffer.buffer(value.getValue().toByteArray()), true);
         }
         ConsulResponse.jsonHead(context);
         JsonArray list = JsonArray.of(EntryList.entry(value, state.info(), state.lock()));
         boolean pretty = context.request().params().contains("pretty");
-        return new PartWriter(context, memory)
-                .write(Buffer.buffer(pretty ? list.encodePrettily() + "\n" : list.encode()), true);
+        return stream.write(Buffer.buffer(pretty ? list.encodePrettily() + "\n" : list.encode()), true);
     }
 
     void put(RoutingContext context) {

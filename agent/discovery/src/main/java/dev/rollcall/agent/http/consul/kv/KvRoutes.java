@@ -3,17 +3,18 @@ package dev.rollcall.agent.http.consul.kv;
 import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.Caller;
+import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.http.AllowedMethods;
 import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.body.BodyMemory;
-import dev.rollcall.agent.http.consul.common.BlockingQueryLimit;
+import dev.rollcall.agent.http.consul.common.BlockingQueries;
 import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.common.ConsulErrors;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
-import dev.rollcall.agent.http.consul.kv.query.BlockingQueries;
 import dev.rollcall.agent.http.consul.kv.query.QueryRunner;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.agent.http.consul.kv.query.RangeWatches;
+import dev.rollcall.registry.table.Lookup;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.Route;
@@ -38,9 +39,10 @@ public final class KvRoutes {
     private final BodyMemory memory;
     private final Vertx vertx;
     private final Backend clients;
-    private final EndpointTable table;
+    private final Lookup table;
     private final String node;
     private final AgentSessions agentSessions;
+    private final RangeWatches watches;
     private final BlockingQueries blockingQueries;
     private final Handlers withoutToken;
 
@@ -54,6 +56,7 @@ public final class KvRoutes {
      * @param anonymous the store, for requests without a token
      * @param agent the store, to renew the sessions of this agent
      * @param table has the health checks of sessions
+     * @param catalog finds the services of these checks
      * @param node name of this agent
      * @param datacenter the only datacenter whose data can be requested
      */
@@ -62,16 +65,18 @@ public final class KvRoutes {
             Backend clients,
             Backend anonymous,
             Backend agent,
-            EndpointTable table,
+            Lookup table,
+            Catalog catalog,
             String node,
             String datacenter,
-            BlockingQueryLimit blockingQueries) {
+            BlockingQueries blockingQueries) {
         this(
                 vertx,
                 clients,
                 anonymous,
                 agent,
                 table,
+                catalog,
                 node,
                 datacenter,
                 blockingQueries,
@@ -84,10 +89,11 @@ public final class KvRoutes {
             Backend clients,
             Backend anonymous,
             Backend agent,
-            EndpointTable table,
+            Lookup table,
+            Catalog catalog,
             String node,
             String datacenter,
-            BlockingQueryLimit blockingQueries,
+            BlockingQueries blockingQueries,
             long valueBytes) {
         this.vertx = vertx;
         this.clients = clients;
@@ -96,14 +102,15 @@ public final class KvRoutes {
         this.datacenter = datacenter;
         this.memory = new BodyMemory(valueBytes);
         EtcdClient client = new EtcdClient(vertx, anonymous);
-        this.agentSessions = new AgentSessions(vertx, new EtcdClient(vertx, agent), table, node);
-        this.blockingQueries = new BlockingQueries(vertx, blockingQueries);
+        this.agentSessions = new AgentSessions(vertx, new EtcdClient(vertx, agent), table, catalog, node);
+        this.blockingQueries = blockingQueries;
+        this.watches = new RangeWatches(vertx);
         this.withoutToken = handlers(anonymous, client, new Sessions(client, node, agentSessions, false));
     }
 
     private Handlers handlers(Backend backend, EtcdClient client, Sessions sessions) {
-        QueryRunner queries =
-                new QueryRunner(blockingQueries, backend, () -> table.isOutdated() ? Math.max(1, table.ageMs()) : 0);
+        QueryRunner queries = new QueryRunner(
+                blockingQueries, watches, backend, () -> table.isOutdated() ? Math.max(1, table.ageMs()) : 0);
         return new Handlers(
                 new KeyHandlers(client, sessions, queries, memory),
                 new SessionHandlers(client, sessions, queries, memory));
@@ -167,25 +174,14 @@ public final class KvRoutes {
         if (!method.equals(HttpMethod.GET)) {
             route.handler(ORIGINS);
         }
-        route.handler(CommonParameters::check)
-                .handler(this::refuseOtherDatacenters)
-                .handler(context -> handler.accept(handlers(context), context));
+        route.handler(CommonParameters::check).handler(context -> {
+            CommonParameters.requireDatacenter(context, datacenter);
+            handler.accept(handlers(context), context);
+        });
     }
 
     private static void refuseOtherMethods(Router router, String path, HttpMethod... allowed) {
         String names = "OPTIONS," + Arrays.stream(allowed).map(HttpMethod::name).collect(Collectors.joining(","));
         router.route(path).handler(AllowedMethods.refuse(names, ConsulResponse::error));
-    }
-
-    private void refuseOtherDatacenters(RoutingContext context) {
-        String requested = context.request().getParam("dc", "");
-        if (requested.isEmpty() || requested.equalsIgnoreCase(datacenter)) {
-            context.next();
-        } else {
-            ConsulResponse.error(
-                    context,
-                    500,
-                    "No path to datacenter '" + requested + "': this agent serves '" + datacenter + "' only");
-        }
     }
 }

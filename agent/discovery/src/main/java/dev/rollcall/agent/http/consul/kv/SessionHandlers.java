@@ -6,8 +6,8 @@ import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
-import dev.rollcall.agent.http.consul.kv.query.ListResponse;
 import dev.rollcall.agent.http.consul.kv.query.QueryRunner;
+import dev.rollcall.agent.http.consul.kv.query.StoreList;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonSize;
 import io.vertx.core.buffer.Buffer;
@@ -93,14 +93,10 @@ final class SessionHandlers {
     }
 
     private void list(RoutingContext context, @Nullable String node) {
-        queries.run(context, List.of(KeyRange.prefix(StoreKeys.SESSIONS)), mode -> {
-            SessionList list = new SessionList(client, node, mode.stale());
-            return new ListResponse(context, list, memory).send(empty -> {
-                mode.setHeaders(context, list.revision());
-                ConsulResponse.jsonHead(context);
-                return true;
-            });
-        });
+        queries.run(
+                context,
+                List.of(KeyRange.prefix(StoreKeys.SESSIONS)),
+                mode -> StoreList.send(context, mode, new SessionList(client, node, mode.stale()), memory, true));
     }
 
     private static String name(RoutingContext context, String path, String missing) {

@@ -59,10 +59,9 @@ final class Sessions {
                     400,
                     "A session without a TTL can only be created on the agent of its node: add a TTL, or leave out Node");
         }
-        bound.admit(draft);
         long ttlSeconds = ttlSeconds(request.ttl(), draft);
         boolean delayed = draft.lockDelayNanos() != 0 && ttlSeconds != ENDLESS_TTL_SECONDS;
-        return client.grant(ttlSeconds).compose(granted -> {
+        return bound.admit(draft).compose(admitted -> client.grant(ttlSeconds)).compose(granted -> {
             Future<Long> delayLease = delayed
                     ? client.grant(ttlSeconds + seconds(request.lockDelay())).map(LeaseGrantResponse::getID)
                     : Future.succeededFuture(0L);
@@ -122,7 +121,7 @@ final class Sessions {
             if (session == null) {
                 return Future.succeededFuture(null);
             }
-            // The agent that has created the session may be gone.
+            // The store knows nothing of checks, and the agent that has created the session may be gone.
             bound.adopt(session);
             return renew(client, session).map(alive -> alive ? session : null);
         });

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.http.consul.kv;
 
 import dev.rollcall.agent.call.Backend;
+import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.EtcdClient;
@@ -9,7 +10,7 @@ import dev.rollcall.agent.etcd.FakeMember;
 import dev.rollcall.agent.etcd.MemberBackend;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
 import dev.rollcall.agent.grpc.ServerTransport;
-import dev.rollcall.agent.http.consul.common.BlockingQueryLimit;
+import dev.rollcall.agent.http.consul.common.BlockingQueries;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.registry.fixture.Await;
@@ -45,7 +46,7 @@ final class KvFixture implements AutoCloseable {
     final FakeMember member = new FakeMember(vertx);
 
     final EtcdClient store;
-    final BlockingQueryLimit blockingQueries = new BlockingQueryLimit(MAX_BLOCKING_QUERIES);
+    final BlockingQueries blockingQueries = new BlockingQueries(MAX_BLOCKING_QUERIES);
     final EndpointTable table;
     final KvRoutes routes;
     final HttpServer server;
@@ -85,7 +86,17 @@ final class KvFixture implements AutoCloseable {
         table = new EndpointTable(vertx, new EtcdKeyValue(store));
         table.start();
         Await.value(table.ready());
-        routes = new KvRoutes(vertx, backend, backend, backend, table, NODE, "dc1", blockingQueries, MAX_VALUE_MEMORY);
+        routes = new KvRoutes(
+                vertx,
+                backend,
+                backend,
+                backend,
+                table.lookup(),
+                catalog(),
+                NODE,
+                "dc1",
+                blockingQueries,
+                MAX_VALUE_MEMORY);
         Router router = Router.router(vertx);
         routes.mountOn(router);
         server = vertx.createHttpServer().requestHandler(router);
@@ -148,5 +159,9 @@ final class KvFixture implements AutoCloseable {
         memberBackend.close();
         member.close();
         Await.value(vertx.close());
+    }
+
+    Catalog catalog() {
+        return new Catalog(vertx, table, false, 0);
     }
 }

@@ -2,11 +2,12 @@ package dev.rollcall.agent.http.consul.kv.query;
 
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.http.ClientDisconnect;
 import dev.rollcall.agent.http.consul.common.BlockingParameters;
+import dev.rollcall.agent.http.consul.common.BlockingQueries;
 import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -15,13 +16,16 @@ import java.util.function.LongSupplier;
 
 /** Executes read requests; a blocking query only after its keys have changed, or after its wait time. */
 public final class QueryRunner {
+    private final RangeWatches watches;
     private final BlockingQueries blockingQueries;
     private final Backend backend;
     private final LongSupplier outdatedMs;
 
     /** @param outdatedMs returns for how long the store has not been known to have a leader; 0 if it has one */
-    public QueryRunner(BlockingQueries blockingQueries, Backend backend, LongSupplier outdatedMs) {
+    public QueryRunner(
+            BlockingQueries blockingQueries, RangeWatches watches, Backend backend, LongSupplier outdatedMs) {
         this.blockingQueries = blockingQueries;
+        this.watches = watches;
         this.backend = backend;
         this.outdatedMs = outdatedMs;
     }
@@ -56,6 +60,7 @@ public final class QueryRunner {
     public record Mode(boolean stale, long unchangedIndex, long awaitedIndex, long outdatedMs) {
         /** Sets the headers of a response with data of this revision. */
         public void setHeaders(RoutingContext context, long revision) {
+            // The index is the revision of the read, because the end of a session leaves no trace in the key.
             // Clients take a new index for a change.
             new ConsulResponse.Meta(unchangedIndex == 0 ? revision : unchangedIndex, outdatedMs, outdatedMs == 0)
                     .set(context);
@@ -65,9 +70,6 @@ public final class QueryRunner {
     /** @param keys keys whose changes end a blocking query */
     public void run(RoutingContext context, List<KeyRange> keys, Query query) {
         BlockingParameters blocking = BlockingParameters.parse(context);
-        if (blocking == null) {
-            return;
-        }
         // An index above 2^63, which is negative here, is no revision: the response has a valid one.
         if (blocking.index() <= 0) {
             long ageMs = outdatedMs.getAsLong();
@@ -102,9 +104,9 @@ public final class QueryRunner {
             long revision,
             long timeoutMs,
             Function<Boolean, Future<Void>> respond) {
-        Waiter waiter = blockingQueries.await(backend, keys, revision, timeoutMs);
-        ClientDisconnect.handle(context.response(), () -> waiter.end(false));
-        return waiter.changed()
-                .compose(changed -> context.response().closed() ? Future.succeededFuture() : respond.apply(changed));
+        Promise<Boolean> changed = Promise.promise();
+        blockingQueries.await(
+                context, timeoutMs, wake -> watches.subscribe(backend, keys, revision, wake), changed::complete);
+        return changed.future().compose(respond);
     }
 }

@@ -24,6 +24,9 @@ final class RangeWatch {
     private long uses;
     private boolean ended;
 
+    /** @param index revision after which a change ends the wait */
+    record Waiter(long index, Runnable changed) {}
+
     /** @param firstRevision revision from which on changes are reported */
     RangeWatch(EventLoop loop, EtcdClient client, List<KeyRange> ranges, long firstRevision) {
         this.firstRevision = firstRevision;
@@ -41,7 +44,7 @@ final class RangeWatch {
     void add(Waiter waiter) {
         uses++;
         if (ended || lastChange > waiter.index()) {
-            waiter.end(true);
+            waiter.changed().run();
         } else {
             waiters.add(waiter);
         }
@@ -75,7 +78,7 @@ final class RangeWatch {
         }
         ended = true;
         mirrors.forEach(KeyMirror::close);
-        List.copyOf(waiters).forEach(waiter -> waiter.end(true));
+        List.copyOf(waiters).forEach(waiter -> waiter.changed().run());
     }
 
     /** Closes the watch if it may have missed a change. The queries then read the keys and get them, or the error. */
@@ -90,7 +93,7 @@ final class RangeWatch {
             lastChange = Math.max(lastChange, revision);
             for (Waiter waiter : List.copyOf(waiters)) {
                 if (lastChange > waiter.index()) {
-                    waiter.end(true);
+                    waiter.changed().run();
                 }
             }
         }

@@ -3,10 +3,9 @@ package dev.rollcall.agent.http.consul.kv.query;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.http.body.RejectedException;
-import dev.rollcall.agent.http.consul.common.BlockingQueryLimit;
 import dev.rollcall.agent.store.ContextLoop;
 import io.vertx.core.Context;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -15,10 +14,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The queries that wait for a change in the store. Queries for the same keys share one {@link RangeWatch}, which stays open
+ * Tells blocking queries of changes in the store. Queries for the same keys share one {@link RangeWatch}, which stays open
  * until the next query of the client, so that it misses no change and needs no compacted revisions. Thread-safe.
  */
-public final class BlockingQueries {
+public final class RangeWatches {
     /** Limit of watches without a waiting query. */
     private static final int MAX_IDLE = 500;
     /** Time in which a client sends its next query. */
@@ -26,7 +25,8 @@ public final class BlockingQueries {
 
     private final Vertx vertx;
     private final Context loop;
-    private final BlockingQueryLimit limit;
+    /** Confined to {@link #loop}. */
+    private int waiters;
     /** Confined to {@link #loop}. */
     private final Map<Watched, RangeWatch> watches = new HashMap<>();
 
@@ -38,33 +38,26 @@ public final class BlockingQueries {
     /** What a watch is for. Clients with different permissions have different backends. */
     private record Watched(Backend backend, List<KeyRange> keys) {}
 
-    public BlockingQueries(Vertx vertx, BlockingQueryLimit limit) {
+    public RangeWatches(Vertx vertx) {
         this.vertx = vertx;
         this.loop = vertx.getOrCreateContext();
-        this.limit = limit;
     }
 
     /**
-     * Waits until the keys have changed after a revision.
+     * Runs a task, on another thread, when the keys may have changed after a revision. Returns what cancels that.
      *
      * @param backend the store, with the permissions of the client
-     * @throws RejectedException if too many queries are waiting
      */
-    Waiter await(Backend backend, List<KeyRange> keys, long index, long timeoutMs) {
-        if (!limit.acquire()) {
-            throw new RejectedException(429, limit.error());
-        }
-        Waiter waiter = new Waiter(index);
-        long timer = vertx.setTimer(timeoutMs, expired -> waiter.end(false));
-        waiter.onEnd(() -> {
-            limit.release();
-            vertx.cancelTimer(timer);
-        });
-        loop.runOnContext(v -> join(new Watched(backend, keys), waiter));
-        return waiter;
+    public Runnable subscribe(Backend backend, List<KeyRange> keys, long index, Runnable changed) {
+        Watched watched = new Watched(backend, keys);
+        RangeWatch.Waiter waiter = new RangeWatch.Waiter(index, changed);
+        Promise<RangeWatch> joined = Promise.promise();
+        loop.runOnContext(v -> joined.complete(join(watched, waiter)));
+        return () -> loop.runOnContext(v -> joined.future().onSuccess(watch -> leave(watched, watch, waiter)));
     }
 
-    private void join(Watched watched, Waiter waiter) {
+    private RangeWatch join(Watched watched, RangeWatch.Waiter waiter) {
+        waiters++;
         RangeWatch known = watches.get(watched);
         RangeWatch watch;
         if (known != null && known.covers(waiter.index())) {
@@ -79,15 +72,16 @@ public final class BlockingQueries {
             watch.open();
         }
         watch.add(waiter);
-        waiter.onEnd(() -> loop.runOnContext(v -> leave(watched, watch, waiter)));
+        return watch;
     }
 
-    private void leave(Watched watched, RangeWatch watch, Waiter waiter) {
+    private void leave(Watched watched, RangeWatch watch, RangeWatch.Waiter waiter) {
+        waiters--;
         watch.remove(waiter);
         if (!watch.isIdle()) {
             return;
         }
-        if (watch.isEnded() || watches.get(watched) != watch || watches.size() > limit.waiting() + MAX_IDLE) {
+        if (watch.isEnded() || watches.get(watched) != watch || watches.size() > waiters + MAX_IDLE) {
             close(watched, watch);
             return;
         }

@@ -1,24 +1,25 @@
-package dev.rollcall.registry.dns;
+package dev.rollcall.registry.table;
 
-import dev.rollcall.registry.table.TableSnapshot;
 import java.lang.ref.SoftReference;
 import java.util.function.Function;
+import org.apiguardian.api.API;
 
 /**
  * An index of all services that is built on the first query of each snapshot. It is softly referenced, because it keeps an
  * outdated snapshot in memory until the next query. Thread-safe.
  */
-final class SnapshotIndex<T> {
+@API(status = API.Status.INTERNAL)
+public final class SnapshotIndex<T> {
     private final Function<TableSnapshot, T> builder;
     private volatile SoftReference<Built<T>> last = new SoftReference<>(null);
 
     private record Built<T>(TableSnapshot snapshot, T index) {}
 
-    SnapshotIndex(Function<TableSnapshot, T> builder) {
+    public SnapshotIndex(Function<TableSnapshot, T> builder) {
         this.builder = builder;
     }
 
-    T of(TableSnapshot snapshot) {
+    public T of(TableSnapshot snapshot) {
         Built<T> known = last.get();
         if (known == null || known.snapshot() != snapshot) {
             known = new Built<>(snapshot, builder.apply(snapshot));

@@ -11,18 +11,18 @@ import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.etcd.rpc.ApiFixture;
 import dev.rollcall.agent.etcd.rpc.MemoryBackend;
 import dev.rollcall.agent.etcd.rpc.ServerFixture;
-import dev.rollcall.agent.http.consul.common.BlockingQueryLimit;
 import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** The backend has no store id, like etcd. */
-class BlockingQueriesTest {
+class RangeWatchesTest {
     private final ApiFixture server = new ApiFixture();
     private final MemoryBackend backend = new MemoryBackend();
-    private final BlockingQueries queries = new BlockingQueries(server.vertx(), new BlockingQueryLimit(10));
+    private final RangeWatches queries = new RangeWatches(server.vertx());
 
     @AfterEach
     void close() {
@@ -48,7 +48,9 @@ class BlockingQueriesTest {
     }
 
     private Future<Boolean> await(String key, long index) {
-        return queries.await(backend, List.of(KeyRange.key(ByteString.copyFromUtf8(key))), index, 600_000)
-                .changed();
+        Promise<Boolean> changed = Promise.promise();
+        var unused = queries.subscribe(
+                backend, List.of(KeyRange.key(ByteString.copyFromUtf8(key))), index, () -> changed.tryComplete(true));
+        return changed.future();
     }
 }

@@ -1,0 +1,65 @@
+package dev.rollcall.registry.dns;
+
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.table.Lookup;
+import io.vertx.core.Future;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+
+/**
+ * The lists that one DNS query reads. Most are in memory, so a zone reads them as values. One that is not ends the attempt with
+ * {@link Pending}, and is kept for the next attempt.
+ */
+final class QueryData {
+    private final Function<String, Future<Lookup.Found>> lookup;
+    private final DnsCatalog catalog;
+    private final long serial;
+    private Map<String, Future<?>> awaited = Map.of();
+
+    /** The query has to wait for a list, or the list is unavailable. */
+    static final class Pending extends RuntimeException {
+        final transient Future<?> list;
+
+        private Pending(Future<?> list) {
+            super(null, null, false, false);
+            this.list = list;
+        }
+    }
+
+    /** @param serial of the zone */
+    QueryData(Function<String, Future<Lookup.Found>> lookup, DnsCatalog catalog, long serial) {
+        this.lookup = lookup;
+        this.catalog = catalog;
+        this.serial = serial;
+    }
+
+    long serial() {
+        return serial;
+    }
+
+    Lookup.Found service(String name) {
+        return read("", name, lookup);
+    }
+
+    List<Instance> at(String address) {
+        return read("at ", address, catalog::at);
+    }
+
+    boolean hasTag(String tag) {
+        return read("tag ", tag, catalog::hasTag);
+    }
+
+    @SuppressWarnings("unchecked") // the kind decides the type
+    private <T> T read(String kind, String name, Function<String, Future<T>> source) {
+        Future<T> known = awaited.isEmpty() ? null : (Future<T>) awaited.get(kind + name);
+        Future<T> list = known == null ? source.apply(name) : known;
+        if (list.succeeded()) {
+            return list.result();
+        }
+        awaited = new HashMap<>(awaited);
+        awaited.put(kind + name, list);
+        throw new Pending(list);
+    }
+}
