@@ -8,17 +8,16 @@ import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import java.util.List;
 import java.util.function.Consumer;
 import org.apiguardian.api.API;
 
-/** Reads a key range in pages, all at the revision of the first one. The size of a page decides how many keys the next has. */
+/** Reads pages of a key range, with fewer keys if their values are too large. */
 @API(status = API.Status.INTERNAL)
 public final class RangeScan {
     private static final int FIRST_PAGE_KEYS = 256;
     private static final int MAX_PAGE_KEYS = 1_000;
-    private static final int PAGE_BYTES = 512 << 10;
+    static final int PAGE_BYTES = 512 << 10;
 
     private final EtcdClient client;
     private final boolean omitsLargeValues;
@@ -42,38 +41,7 @@ public final class RangeScan {
      * @param serializable whether to read from one member without contacting the quorum
      */
     public Future<Long> all(KeyRange range, boolean serializable, Consumer<List<KeyValue>> pages) {
-        Promise<Long> done = Promise.promise();
-        next(
-                RangeRequest.newBuilder()
-                        .setKey(range.start())
-                        .setRangeEnd(range.end())
-                        .setLimit(FIRST_PAGE_KEYS)
-                        .setSerializable(serializable)
-                        .build(),
-                pages,
-                done);
-        return done.future();
-    }
-
-    private void next(RangeRequest request, Consumer<List<KeyValue>> pages, Promise<Long> done) {
-        page(request).onFailure(done::fail).onSuccess(page -> {
-            long revision = request.getRevision() == 0 ? page.getHeader().getRevision() : request.getRevision();
-            int keys = page.getKvsCount();
-            pages.accept(page.getKvsList());
-            if (!page.getMore() || keys == 0) {
-                done.complete(revision);
-                return;
-            }
-            long fitting = (long) keys * PAGE_BYTES / page.getSerializedSize();
-            next(
-                    request.toBuilder()
-                            .setKey(KeyRange.after(page.getKvs(keys - 1).getKey()))
-                            .setRevision(revision)
-                            .setLimit(Math.max(1, Math.min(fitting, Math.min(MAX_PAGE_KEYS, keys * 4L))))
-                            .build(),
-                    pages,
-                    done);
-        });
+        return new RangePages(this, range, serializable, FIRST_PAGE_KEYS, MAX_PAGE_KEYS).forEach(pages);
     }
 
     /** Reads one page. It has fewer keys than the limit of the request if they are too large. */

@@ -2,9 +2,9 @@ package dev.rollcall.agent.http.consul.common;
 
 import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.catalog.QueryFailures;
+import dev.rollcall.agent.consul.Refusal;
 import dev.rollcall.agent.http.RequestFailures;
 import dev.rollcall.agent.http.StoreErrors;
-import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.ext.web.RoutingContext;
@@ -20,10 +20,14 @@ public final class ConsulErrors {
         }
         Throwable cause = context.failure();
         EtcdException error = StoreErrors.of(cause);
-        if ((error != null || cause instanceof RejectedException)
-                && context.response().headWritten()) {
-            // The rest of a list is missing, which the client recognizes by the end of the connection.
-            context.response().reset();
+        if (cause instanceof Refusal refusal) {
+            int status = switch (refusal.kind()) {
+                case INVALID -> 400;
+                case DENIED -> 403;
+                case FAILED_CHECK -> 500;
+                case BUSY -> 503;
+            };
+            ConsulResponse.error(context, status, String.valueOf(refusal.getMessage()));
         } else if (error == null) {
             RequestFailures.respond(context, maxBodyBytes, ConsulResponse::error);
         } else if (StoreErrors.isDenied(error)) {

@@ -2,12 +2,14 @@ package dev.rollcall.agent.http.consul.kv;
 
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.consul.Session;
+import dev.rollcall.agent.consul.SessionList;
+import dev.rollcall.agent.consul.Sessions;
+import dev.rollcall.agent.consul.StoreKeys;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
-import dev.rollcall.agent.http.consul.kv.query.QueryRunner;
-import dev.rollcall.agent.http.consul.kv.query.StoreList;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonSize;
 import io.vertx.core.buffer.Buffer;

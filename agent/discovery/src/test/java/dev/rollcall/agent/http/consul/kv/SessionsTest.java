@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.consul.AgentSessions;
+import dev.rollcall.agent.consul.Session;
+import dev.rollcall.agent.consul.Sessions;
 import dev.rollcall.agent.http.consul.kv.KvFixture.Response;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.model.AgentIdentity;

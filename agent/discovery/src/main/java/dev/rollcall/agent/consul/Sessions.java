@@ -1,8 +1,7 @@
-package dev.rollcall.agent.http.consul.kv;
+package dev.rollcall.agent.consul;
 
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.LeaseGrantResponse;
 import dev.rollcall.storage.api.PutRequest;
@@ -21,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * itself releases them. A second lease, which expires later by the lock-delay, holds a marker for each lock that keeps other
  * sessions out meanwhile.
  */
-final class Sessions {
+public final class Sessions {
     /** TTL of the lease of a session that lives as long as its agent: time in which the agent can restart. */
-    static final long AGENT_TTL_SECONDS = 30;
+    public static final long AGENT_TTL_SECONDS = 30;
     /** The longest TTL in etcd, for sessions that only end when they are destroyed. */
     private static final long ENDLESS_TTL_SECONDS = 9_000_000_000L;
     /**
@@ -42,7 +41,7 @@ final class Sessions {
      * @param bound renews the sessions that live as long as this agent, and observes health checks
      * @param hasToken whether {@code client} belongs to one request, with the token of that request
      */
-    Sessions(EtcdClient client, String node, AgentSessions bound, boolean hasToken) {
+    public Sessions(EtcdClient client, String node, AgentSessions bound, boolean hasToken) {
         this.hasToken = hasToken;
         this.client = client;
         this.node = node;
@@ -50,13 +49,13 @@ final class Sessions {
     }
 
     /** Creates a session and returns its id. */
-    Future<String> create(JsonObject body) {
+    public Future<String> create(JsonObject body) {
         String id = UUID.randomUUID().toString();
         SessionRequest request = SessionRequest.parse(body, id, node);
         Session draft = new Session(id, 0, 0, request.definition(), 0);
         if (draft.isBoundToAgent() && !draft.isOf(node)) {
-            throw new RejectedException(
-                    400,
+            throw new Refusal(
+                    Refusal.Kind.INVALID,
                     "A session without a TTL can only be created on the agent of its node: add a TTL, or leave out Node");
         }
         long ttlSeconds = ttlSeconds(request.ttl(), draft);
@@ -100,7 +99,7 @@ final class Sessions {
     }
 
     /** Returns a session with the revision of the store; null if it does not exist. */
-    Future<Found> find(String id, boolean stale) {
+    public Future<Found> find(String id, boolean stale) {
         RangeRequest request = RangeRequest.newBuilder()
                 .setKey(StoreKeys.session(id))
                 .setSerializable(stale)
@@ -112,10 +111,10 @@ final class Sessions {
     }
 
     /** @param session null if there is none with this id */
-    record Found(long revision, @Nullable Session session) {}
+    public record Found(long revision, @Nullable Session session) {}
 
     /** Renews a session; returns null if it does not exist. */
-    Future<@Nullable Session> renew(String id) {
+    public Future<@Nullable Session> renew(String id) {
         Future<@Nullable Session> renewed = find(id, false).compose(found -> {
             Session session = found.session();
             if (session == null) {
@@ -136,7 +135,7 @@ final class Sessions {
     }
 
     /** Ends a session, which releases its locks or deletes their keys. Succeeds if it does not exist. */
-    Future<Void> destroy(String id) {
+    public Future<Void> destroy(String id) {
         return find(id, false).compose(found -> {
             Session session = found.session();
             if (session == null) {

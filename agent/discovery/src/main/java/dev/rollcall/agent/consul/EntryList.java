@@ -1,11 +1,10 @@
-package dev.rollcall.agent.http.consul.kv;
+package dev.rollcall.agent.consul;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.http.consul.kv.query.ListSource;
-import dev.rollcall.agent.http.consul.kv.query.RangePages;
+import dev.rollcall.agent.client.RangePages;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RequestOp;
@@ -21,12 +20,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The entries of all keys with a prefix, as in Consul's responses. */
-final class EntryList implements ListSource {
+public final class EntryList implements ListSource {
     private final EtcdClient client;
     private final RangePages values;
     private final boolean stale;
 
-    EntryList(EtcdClient client, ByteString prefix, boolean stale) {
+    public EntryList(EtcdClient client, ByteString prefix, boolean stale) {
         this.client = client;
         this.values = new RangePages(client, KeyRange.prefix(StoreKeys.value(prefix)), false, stale);
         this.stale = stale;
@@ -77,7 +76,7 @@ final class EntryList implements ListSource {
     }
 
     /** Returns one entry. Bytes of the key that are not UTF-8 are replaced, as in Consul. */
-    static JsonObject entry(KeyValue value, @Nullable KeyValue info, @Nullable KeyValue lock) {
+    public static JsonObject entry(KeyValue value, @Nullable KeyValue info, @Nullable KeyValue lock) {
         KeyInfo details = info == null ? KeyInfo.NONE : KeyInfo.decode(info.getValue());
         JsonObject entry = new JsonObject()
                 .put("LockIndex", details.lockIndex())

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.consul.kv;
+package dev.rollcall.agent.consul;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.storage.api.Compare;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param lock the id of the session that holds the lock
  * @param lockDelay the marker that prevents other sessions from locking the key
  */
-record KeyState(
+public record KeyState(
         long revision,
         boolean sameValue,
         @Nullable KeyValue value,
@@ -97,7 +97,7 @@ record KeyState(
     }
 
     /** Whether this is the ModifyIndex, and no session can have ended since, which would not have changed it. */
-    boolean isUnchangedSince(long index) {
+    public boolean isUnchangedSince(long index) {
         return value != null
                 && modifyIndex() == index
                 && (lock != null || keyInfo().lockIndex() == 0);

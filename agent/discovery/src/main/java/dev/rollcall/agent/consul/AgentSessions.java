@@ -1,18 +1,16 @@
-package dev.rollcall.agent.http.consul.kv;
+package dev.rollcall.agent.consul;
 
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.http.StoreErrors;
-import dev.rollcall.agent.http.body.RejectedException;
-import dev.rollcall.agent.http.consul.kv.query.RangePages;
+import dev.rollcall.agent.client.RangePages;
 import dev.rollcall.agent.store.ContextLoop;
 import dev.rollcall.net.store.LeaseKeeper;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.Subscription;
-import dev.rollcall.storage.api.KeyValue;
+import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.LeaseTimeToLiveRequest;
 import dev.rollcall.storage.api.LeaseTimeToLiveResponse;
 import io.vertx.core.Future;
@@ -33,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * The sessions that depend on this agent, including those that it created before a restart. It renews those without a TTL, and
  * ends those whose health check fails. Thread-safe.
  */
-final class AgentSessions {
+public final class AgentSessions {
     /** Limit of the sessions. Each counts once for every {@link #UNIT_BYTES} of its record. */
     static final int MAX_SESSIONS = 10_000;
 
@@ -59,7 +57,7 @@ final class AgentSessions {
     private final AtomicBoolean loading = new AtomicBoolean();
 
     /** @param node name of this agent */
-    AgentSessions(Vertx vertx, EtcdClient client, Lookup lookup, Catalog catalog, String node) {
+    public AgentSessions(Vertx vertx, EtcdClient client, Lookup lookup, Catalog catalog, String node) {
         this.vertx = vertx;
         this.loop = new ContextLoop(vertx.getOrCreateContext());
         this.client = client;
@@ -85,8 +83,8 @@ final class AgentSessions {
     /** Fails if a check of a new session is missing or critical, or if there are too many sessions. */
     Future<Void> admit(Session session) {
         if (isNeededBy(session) && units.get() + units(session) > MAX_SESSIONS) {
-            throw new RejectedException(
-                    503,
+            throw new Refusal(
+                    Refusal.Kind.BUSY,
                     "too many sessions without a TTL or with checks of services (limit " + MAX_SESSIONS
                             + "): add a TTL, or destroy sessions");
         }
@@ -96,13 +94,13 @@ final class AgentSessions {
         return checks(session)
                 .compose(state -> state.failure() == null
                         ? Future.succeededFuture()
-                        : Future.failedFuture(new RejectedException(500, state.failure())));
+                        : Future.failedFuture(new Refusal(Refusal.Kind.FAILED_CHECK, state.failure())));
     }
 
     private Future<SessionChecks.State> checks(Session session) {
         return lookup.isStale()
                 ? Future.failedFuture(
-                        new RejectedException(503, "this agent has not loaded the health checks yet: try again"))
+                        new Refusal(Refusal.Kind.BUSY, "this agent has not loaded the health checks yet: try again"))
                 : catalog.all().map(all -> SessionChecks.of(session, all.services()));
     }
 
@@ -111,9 +109,11 @@ final class AgentSessions {
         return Sessions.renew(client, session)
                 .<Void>mapEmpty()
                 .recover(cause -> Future.failedFuture(
-                        StoreErrors.isDenied(cause)
-                                ? new RejectedException(
-                                        403,
+                        EtcdError.PERMISSION_DENIED.matches(cause)
+                                        || EtcdError.USER_EMPTY.matches(cause)
+                                        || EtcdError.AUTH_FAILED.matches(cause)
+                                ? new Refusal(
+                                        Refusal.Kind.DENIED,
                                         "Permission denied: this agent cannot renew or end the session ("
                                                 + cause.getMessage()
                                                 + "): add a TTL and leave out checks of services, or permit its --read-user to write consul/")
@@ -126,7 +126,7 @@ final class AgentSessions {
     }
 
     /** Adds a session that another agent or an earlier run has created, if it needs this agent and the limit allows it. */
-    void adopt(Session session) {
+    public void adopt(Session session) {
         if (units.get() + units(session) <= MAX_SESSIONS) {
             track(session, GRACE_REVIEWS);
         }
@@ -152,31 +152,23 @@ final class AgentSessions {
     }
 
     /** Loads the sessions of the time before the restart, and retries what has failed. Runs periodically. */
-    void review() {
+    public void review() {
         int count = reviews.getAndIncrement();
         boolean poll = count % REVIEWS_PER_POLL == 0;
         sessions.values().forEach(tracked -> tracked.review(poll));
         if ((poll || count < GRACE_REVIEWS) && loading.compareAndSet(false, true)) {
-            load(new RangePages(client, KeyRange.prefix(StoreKeys.SESSIONS), false, false))
+            new RangePages(client, KeyRange.prefix(StoreKeys.SESSIONS), false, false)
+                    .forEach(page -> page.stream()
+                            .map(Session::decode)
+                            .filter(session -> session != null && session.isOf(node))
+                            .forEach(this::adopt))
                     .onFailure(cause -> loading.set(false))
                     .onFailure(
                             cause -> LOG.debug("Consul sessions: cannot read the sessions of this agent yet", cause));
         }
     }
 
-    private Future<Void> load(RangePages records) {
-        return records.next().compose(page -> {
-            for (KeyValue record : page) {
-                Session session = Session.decode(record);
-                if (session != null && session.isOf(node)) {
-                    adopt(session);
-                }
-            }
-            return records.isDone() ? Future.succeededFuture() : load(records);
-        });
-    }
-
-    void close() {
+    public void close() {
         vertx.cancelTimer(timer);
         sessions.values().forEach(Tracked::close);
     }
@@ -263,7 +255,7 @@ final class AgentSessions {
             return new SessionEnd(client, session).run().onSuccess(ended -> remove(session.id()));
         }
 
-        synchronized void review(boolean poll) {
+        public synchronized void review(boolean poll) {
             if (failed) {
                 var unused = end();
             }
@@ -286,7 +278,7 @@ final class AgentSessions {
         }
 
         /** Stops renewing and observing the session. */
-        synchronized void close() {
+        public synchronized void close() {
             closed = true;
             subscriptions.forEach(Subscription::close);
             subscriptions.clear();

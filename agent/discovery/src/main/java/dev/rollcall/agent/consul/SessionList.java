@@ -1,21 +1,20 @@
-package dev.rollcall.agent.http.consul.kv;
+package dev.rollcall.agent.consul;
 
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.http.consul.kv.query.ListSource;
-import dev.rollcall.agent.http.consul.kv.query.RangePages;
+import dev.rollcall.agent.client.RangePages;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** All sessions, or those of one node. */
-final class SessionList implements ListSource {
+public final class SessionList implements ListSource {
     private final RangePages records;
     private final @Nullable String node;
 
     /** @param node name of a node; null for all */
-    SessionList(EtcdClient client, @Nullable String node, boolean stale) {
+    public SessionList(EtcdClient client, @Nullable String node, boolean stale) {
         this.records = new RangePages(client, KeyRange.prefix(StoreKeys.SESSIONS), false, stale);
         this.node = node;
     }

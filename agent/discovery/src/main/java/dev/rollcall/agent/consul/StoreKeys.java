@@ -1,9 +1,9 @@
-package dev.rollcall.agent.http.consul.kv;
+package dev.rollcall.agent.consul;
 
 import com.google.protobuf.ByteString;
 
 /** Names of the etcd keys that hold Consul's keys and sessions. {@code docs/consul-kv.md} describes the layout. */
-final class StoreKeys {
+public final class StoreKeys {
     /** Values, exactly as clients wrote them. */
     static final ByteString VALUES = ByteString.copyFromUtf8("consul/kv/");
     /** {@link KeyInfo} of keys that have flags or were locked. */
@@ -13,11 +13,11 @@ final class StoreKeys {
     /** Present while the lock-delay of a key prevents new locks, and while a session with a lock-delay holds the lock. */
     static final ByteString LOCK_DELAYS = ByteString.copyFromUtf8("consul/kv-lock-delay/");
     /** {@link Session}s, each under its lease. */
-    static final ByteString SESSIONS = ByteString.copyFromUtf8("consul/sessions/");
+    public static final ByteString SESSIONS = ByteString.copyFromUtf8("consul/sessions/");
 
     private StoreKeys() {}
 
-    static ByteString value(ByteString key) {
+    public static ByteString value(ByteString key) {
         return VALUES.concat(key);
     }
 
@@ -25,7 +25,7 @@ final class StoreKeys {
         return INFO.concat(key);
     }
 
-    static ByteString lock(ByteString key) {
+    public static ByteString lock(ByteString key) {
         return LOCKS.concat(key);
     }
 
@@ -33,7 +33,7 @@ final class StoreKeys {
         return LOCK_DELAYS.concat(key);
     }
 
-    static ByteString session(String id) {
+    public static ByteString session(String id) {
         return SESSIONS.concat(ByteString.copyFromUtf8(id));
     }
 

@@ -1,10 +1,9 @@
-package dev.rollcall.agent.http.consul.kv;
+package dev.rollcall.agent.consul;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.storage.api.Compare;
 import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.EtcdError;
@@ -20,7 +19,7 @@ import java.util.List;
  * Reads and writes single Consul keys. Each write reads the state of its key and then changes it in one transaction, on
  * condition that this state is still current; otherwise it starts again.
  */
-final class KeyOperations {
+public final class KeyOperations {
     /** A write starts again only if another one has changed the lock or the flags of the key, or a compared value. */
     private static final int MAX_ATTEMPTS = 50;
 
@@ -32,17 +31,17 @@ final class KeyOperations {
 
     private final EtcdClient client;
 
-    KeyOperations(EtcdClient client) {
+    public KeyOperations(EtcdClient client) {
         this.client = client;
     }
 
     /** @param stale whether the data of any member will do */
-    Future<KeyState> read(ByteString key, boolean stale) {
+    public Future<KeyState> read(ByteString key, boolean stale) {
         return txn(KeyState.request(key, stale)).map(KeyState::of);
     }
 
     /** Returns whether the condition of the write was met. */
-    Future<Boolean> write(KeyWrite write) {
+    public Future<Boolean> write(KeyWrite write) {
         return write(write, 1);
     }
 
@@ -71,7 +70,7 @@ final class KeyOperations {
     }
 
     /** Deletes a key together with its lock. */
-    Future<Void> delete(ByteString key) {
+    public Future<Void> delete(ByteString key) {
         return txn(deletion(key).build()).mapEmpty();
     }
 
@@ -87,7 +86,7 @@ final class KeyOperations {
     }
 
     /** Deletes a key if it was last written at this index. Returns whether it is absent now. */
-    Future<Boolean> deleteIfUnchanged(ByteString key, long modifyIndex) {
+    public Future<Boolean> deleteIfUnchanged(ByteString key, long modifyIndex) {
         ByteString value = StoreKeys.value(key);
         TxnRequest.Builder txn = deletion(key)
                 .addCompare(KeyWrite.unchanged(value, null).toBuilder().setModRevision(modifyIndex))
@@ -99,7 +98,7 @@ final class KeyOperations {
     }
 
     /** Deletes all keys with a prefix together with their locks. */
-    Future<Void> deleteAll(ByteString prefix) {
+    public Future<Void> deleteAll(ByteString prefix) {
         return deleteAll(prefix, 1);
     }
 
@@ -149,8 +148,8 @@ final class KeyOperations {
                 .build();
     }
 
-    private static RejectedException contended() {
-        return new RejectedException(503, "too many concurrent changes of this key: try again");
+    private static Refusal contended() {
+        return new Refusal(Refusal.Kind.BUSY, "too many concurrent changes of this key: try again");
     }
 
     private Future<TxnResponse> txn(TxnRequest txn) {

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.consul.kv;
+package dev.rollcall.agent.consul;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.storage.api.Compare;
@@ -15,22 +15,22 @@ import org.jspecify.annotations.Nullable;
  *
  * @param flags unsigned number that belongs to the client
  */
-record KeyWrite(ByteString key, ByteString value, long flags, Condition condition) {
+public record KeyWrite(ByteString key, ByteString value, long flags, Condition condition) {
 
     /** When the key is written. */
-    sealed interface Condition permits Always, IfUnchanged, Acquire, Release {}
+    public sealed interface Condition permits Always, IfUnchanged, Acquire, Release {}
 
     /** Writes the key, also if a session holds its lock. */
-    record Always() implements Condition {}
+    public record Always() implements Condition {}
 
     /** Writes the key if it was last written at this index; 0 if it must not exist. */
-    record IfUnchanged(long modifyIndex) implements Condition {}
+    public record IfUnchanged(long modifyIndex) implements Condition {}
 
     /** Writes and locks the key if it is not locked by another session. */
-    record Acquire(Session session) implements Condition {}
+    public record Acquire(Session session) implements Condition {}
 
     /** Writes and unlocks the key if this session holds the lock. */
-    record Release(String sessionId) implements Condition {}
+    public record Release(String sessionId) implements Condition {}
 
     /**
      * What to do.

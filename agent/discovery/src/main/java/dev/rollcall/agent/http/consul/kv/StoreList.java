@@ -1,5 +1,6 @@
-package dev.rollcall.agent.http.consul.kv.query;
+package dev.rollcall.agent.http.consul.kv;
 
+import dev.rollcall.agent.consul.ListSource;
 import dev.rollcall.agent.http.PartStream;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.consul.kv;
+package dev.rollcall.agent.consul;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.EtcdMethod;

@@ -1,7 +1,6 @@
-package dev.rollcall.agent.http.consul.kv;
+package dev.rollcall.agent.consul;
 
 import dev.rollcall.agent.base.GoDuration;
-import dev.rollcall.agent.http.body.RejectedException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
@@ -159,7 +158,7 @@ record SessionRequest(
         throw invalid(name, "a list of at most " + MAX_CHECKS + " checks, each with its id");
     }
 
-    private static RejectedException invalid(String name, String valid) {
-        return new RejectedException(400, "Invalid " + name + ": use " + valid);
+    private static Refusal invalid(String name, String valid) {
+        return new Refusal(Refusal.Kind.INVALID, "Invalid " + name + ": use " + valid);
     }
 }

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.consul.kv.query;
+package dev.rollcall.agent.consul;
 
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.EtcdClient;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.consul.kv;
+package dev.rollcall.agent.consul;
 
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
@@ -14,7 +14,7 @@ import io.vertx.core.Future;
  * @param backend the store
  * @param token a token of the store
  */
-record TokenBackend(Backend backend, String token) implements Backend {
+public record TokenBackend(Backend backend, String token) implements Backend {
 
     private CallContext with(CallContext context) {
         return new CallContext(

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.consul.kv.query;
+package dev.rollcall.agent.consul;
 
 import io.vertx.core.Future;
 import java.util.List;

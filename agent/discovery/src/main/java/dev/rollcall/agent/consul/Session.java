@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.consul.kv;
+package dev.rollcall.agent.consul;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.storage.api.KeyValue;
@@ -22,14 +22,14 @@ import org.jspecify.annotations.Nullable;
  * @param definition its properties, as Consul returns them
  * @param lockDelayLease id of the lease that ends a lock-delay later; 0 if the session has none
  */
-record Session(String id, long lease, long createIndex, JsonObject definition, long lockDelayLease) {
+public record Session(String id, long lease, long createIndex, JsonObject definition, long lockDelayLease) {
     /** The check that passes while the agent of a node runs. */
     static final String AGENT_CHECK = "serfHealth";
 
     private static final String LOCK_DELAY_LEASE = "LockDelayLease";
 
     /** Decodes a record; returns null for a record that no agent has written. */
-    static @Nullable Session decode(KeyValue record) {
+    public static @Nullable Session decode(KeyValue record) {
         try {
             if (!(Json.decodeValue(Buffer.buffer(record.getValue().toByteArray())) instanceof JsonObject json)) {
                 return null;
@@ -56,7 +56,7 @@ record Session(String id, long lease, long createIndex, JsonObject definition, l
     }
 
     /** Returns the session as in Consul's responses. */
-    JsonObject toJson() {
+    public JsonObject toJson() {
         return definition.copy().put("CreateIndex", createIndex).put("ModifyIndex", createIndex);
     }
 

@@ -1,24 +1,23 @@
-package dev.rollcall.agent.http.consul.kv;
+package dev.rollcall.agent.consul;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.http.consul.kv.query.ListSource;
-import dev.rollcall.agent.http.consul.kv.query.RangePages;
+import dev.rollcall.agent.client.RangePages;
 import dev.rollcall.storage.api.KeyValue;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
 
 /** The names of all keys with a prefix. With a separator, keys that contain it after the prefix are combined to folders. */
-final class KeyList implements ListSource {
+public final class KeyList implements ListSource {
     private final RangePages keys;
     private final int prefixLength;
     private final ByteString separator;
     private ByteString folder = ByteString.EMPTY;
 
     /** @param separator end of a folder name; empty to list all keys */
-    KeyList(EtcdClient client, ByteString prefix, ByteString separator, boolean stale) {
+    public KeyList(EtcdClient client, ByteString prefix, ByteString separator, boolean stale) {
         this.keys = new RangePages(client, KeyRange.prefix(StoreKeys.value(prefix)), true, stale);
         this.prefixLength = prefix.size();
         this.separator = separator;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.consul.kv.query;
+package dev.rollcall.agent.consul;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

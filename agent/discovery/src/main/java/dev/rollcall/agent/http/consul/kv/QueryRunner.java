@@ -1,7 +1,8 @@
-package dev.rollcall.agent.http.consul.kv.query;
+package dev.rollcall.agent.http.consul.kv;
 
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.consul.RangeWatches;
 import dev.rollcall.agent.http.consul.common.BlockingParameters;
 import dev.rollcall.agent.http.consul.common.BlockingQueries;
 import dev.rollcall.agent.http.consul.common.CommonParameters;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.consul.kv;
+package dev.rollcall.agent.consul;
 
 import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.Instance;

@@ -1,0 +1,88 @@
+package dev.rollcall.agent.client;
+
+import com.google.protobuf.ByteString;
+import dev.rollcall.storage.api.KeyValue;
+import dev.rollcall.storage.api.RangeRequest;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.List;
+import java.util.function.Consumer;
+import org.apiguardian.api.API;
+
+/** Reads a key range in pages, all at the revision of the first one. The size of a page decides how many keys the next has. */
+@API(status = API.Status.INTERNAL)
+public final class RangePages {
+    private static final int MAX_PAGE_KEYS = 1_000;
+
+    private final RangeScan scan;
+    private final RangeRequest.Builder request;
+    private final int maxKeys;
+    private boolean done;
+
+    /**
+     * Creates a reader for values of up to 512 KiB, which reads few at a time.
+     *
+     * @param stale whether the data of any member will do
+     */
+    public RangePages(EtcdClient client, KeyRange range, boolean keysOnly, boolean stale) {
+        this(new RangeScan(client, false), range, stale, keysOnly ? MAX_PAGE_KEYS : 4, keysOnly ? MAX_PAGE_KEYS : 32);
+        request.setKeysOnly(keysOnly);
+    }
+
+    RangePages(RangeScan scan, KeyRange range, boolean stale, int firstKeys, int maxKeys) {
+        this.scan = scan;
+        this.maxKeys = maxKeys;
+        this.request = RangeRequest.newBuilder()
+                .setKey(range.start())
+                .setRangeEnd(range.end())
+                .setLimit(firstKeys)
+                .setSerializable(stale);
+    }
+
+    /** Revision of the store that the pages show; 0 before the first one. */
+    public long revision() {
+        return request.getRevision();
+    }
+
+    /** Whether there is no further page. */
+    public boolean isDone() {
+        return done;
+    }
+
+    /** Continues with a later key than the next one. */
+    public void skipTo(ByteString key) {
+        request.setKey(key);
+    }
+
+    public Future<List<KeyValue>> next() {
+        return scan.page(request.build()).map(page -> {
+            int keys = page.getKvsCount();
+            request.setRevision(revision() == 0 ? page.getHeader().getRevision() : revision());
+            done = !page.getMore() || keys == 0;
+            if (!done) {
+                long fitting = (long) keys * RangeScan.PAGE_BYTES / page.getSerializedSize();
+                request.setKey(KeyRange.after(page.getKvs(keys - 1).getKey()))
+                        .setLimit(Math.max(1, Math.min(fitting, Math.min(maxKeys, keys * 4L))));
+            }
+            return page.getKvsList();
+        });
+    }
+
+    /** Reads all further pages, and returns their revision. */
+    public Future<Long> forEach(Consumer<List<KeyValue>> pages) {
+        Promise<Long> all = Promise.promise();
+        forEach(pages, all);
+        return all.future();
+    }
+
+    private void forEach(Consumer<List<KeyValue>> pages, Promise<Long> all) {
+        next().onFailure(all::fail).onSuccess(page -> {
+            pages.accept(page);
+            if (done) {
+                all.complete(revision());
+            } else {
+                forEach(pages, all);
+            }
+        });
+    }
+}
