@@ -53,6 +53,7 @@ END {
     }
     # The heap gets a share of what the fixed part leaves: the JVM itself, compiled code, classes and threads.
     fixed = voter ? (small ? 76 : 110) : (small ? 48 : 64)
+    # SQLite and direct buffers need the rest: with a larger heap, a load of large values exceeds a small memory limit.
     if (voter) heap = max(32, min((mib - fixed) * 5 / 8, min(mib / 2, 2048)))
     else heap = max(16, min((mib - fixed) / 2, max(80, min(mib / 8, 256))))
     if (!voter && small && archived == "yes") heap += 6 # the classes of an archive are pages of a file
@@ -71,6 +72,7 @@ END {
     }
     if (names !~ /Use[A-Za-z0-9]+GC /) {
         # The agent itself chooses how much of the heap stays free (HeapSize.java).
+        # The parallel collector is no faster and never returns its young generation. G1 needs more CPU time and memory.
         if (heap <= mib) add("+UseSerialGC -ShrinkHeapInSteps")
         if (voter && names !~ /NewSize|NewRatio/) add("NewSize=5m MaxNewSize=" size(max(8, min(heap / 6, 144))))
         # A load caches each log entry, event and value for about a second. Survivor spaces with room for them keep this

@@ -79,7 +79,10 @@ public final class Agent {
     private final AgentConfig config;
     /** Whether the flags make this agent a voter. After the loss of its disk, its role is another one. */
     private final boolean configuredVoter;
-    /** Number of event loops. One processor is left for the other threads. */
+    /**
+     * Number of event loops. One processor is left for the other threads: with a loop on each processor, a put needs
+     * more thread switches.
+     */
     private final int loops =
             Math.max(1, Math.min(MAX_EVENT_LOOPS, Runtime.getRuntime().availableProcessors() - 1));
 

@@ -37,7 +37,7 @@ public final class Lessor {
     static final int EXPIRY_BATCH_KEYS = 4096;
     /** Keys that may expire at once after a period without expiries. A lease without keys counts as one key. */
     static final int EXPIRY_BURST_KEYS = 1_000;
-    /** Keys that may expire in each tick after the burst. */
+    /** Keys that may expire in each tick after the burst. The limit keeps other writes fast during a mass expiry. */
     static final int EXPIRY_KEYS_PER_TICK = 40;
     /** Leases that may expire in any one second after an election. */
     static final int LEASES_PER_SECOND_AFTER_ELECTION = 1000;

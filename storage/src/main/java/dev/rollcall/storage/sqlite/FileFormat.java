@@ -8,7 +8,8 @@ import java.util.List;
  * @param applicationId SQLite's {@code application_id}, which identifies files of this program
  * @param version SQLite's {@code user_version}; files with a higher one are rejected
  * @param pageSizeBytes SQLite's page size
- * @param cacheKib page cache of the writing connection in a process with a large heap
+ * @param cacheKib page cache of the writing connection in a process with a large heap. It is small, because a
+ *     writer appends rows and seldom reads a page again
  * @param schema statements that create the schema in an empty file
  */
 record FileFormat(int applicationId, int version, int pageSizeBytes, int cacheKib, List<String> schema) {

@@ -29,6 +29,7 @@ final class StateQueue {
 
     private static final int FLUSH_PART = 4;
 
+    /** The log already makes writes durable, so more frequent flushes would only cost processor time. */
     private static final long FLUSH_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     /**
      * How often to check whether the log has caught up. That is rarely necessary, and the log does not notify this

@@ -5,6 +5,9 @@ import java.time.Duration;
 /**
  * When a failing server is ejected, that is, gets no requests for a while, and for how long.
  *
+ * <p>All servers that refuse connections can be ejected, because requests to them fail with certainty. Failed responses
+ * may have a common cause, such as a database; ejecting more than half would then only overload the other servers.
+ *
  * @param connectFailures consecutive failures to connect after which a server is ejected. Other servers get all requests
  *     then, even if only one is left
  * @param responseFailures consecutive responses with a status of 500 or more, or consecutive requests without a complete

@@ -11,6 +11,8 @@ import java.util.Set;
  * capacity of the other zones keeps all of its requests. Below that, it keeps a share in proportion to its capacity, and
  * the other zones get the rest by weight. So if all zones send equally many requests, no server gets more than twice the
  * requests of a server of the same weight in another zone, and a zone with a single server is not overloaded.
+ *
+ * <p>The share of healthy servers in a zone, which Envoy uses, would miss a zone that always was too small.
  */
 final class ZonePreference {
 

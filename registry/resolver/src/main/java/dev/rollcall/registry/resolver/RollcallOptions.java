@@ -28,6 +28,7 @@ public final class RollcallOptions {
     private int maxServices = 1_000;
     private String zone = "";
     private EjectionPolicy ejection = EjectionPolicy.DEFAULT;
+    // Off by default: a library should not write files unasked, and no directory suits all hosts.
     private @Nullable Path cacheDirectory;
     private Duration cacheMaxAge = Duration.ofHours(1);
     private RequestObserver observer = RequestObserver.NONE;

@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The apply thread, the only writer of the replicated state. For each batch of committed entries it changes the state
- * in memory, submits the changes to the state writer, notifies watchers and completes responses.
+ * in memory, submits the changes to the state writer, notifies watchers and completes responses. It may have to wait
+ * for the state writer, so no event loop applies entries, although that would save a thread switch.
  */
 public final class ApplyLoop
         implements SerialExecutor.Work, Consensus.Applier, LinearizableReads.Applied, RevisionNotifier {

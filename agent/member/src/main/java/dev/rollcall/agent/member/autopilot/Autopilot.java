@@ -63,7 +63,10 @@ public final class Autopilot {
     private final ReplicatedState state;
     private final Changes changes;
     private final SecureRandom random = new SecureRandom();
-    /** Seconds without contact by member. Counted in checks, so that a pause of this process does not count. */
+    /**
+     * Seconds without contact by member. Counted in checks, so that a pause of this process does not count. Not
+     * replicated: a new leader counts from its election, and replaces no voter because of what another leader saw.
+     */
     private final Map<Long, Integer> silentS = new HashMap<>();
     /** As in {@link VoterPlan.Cluster}. Changed by callbacks too. */
     private final Map<String, Integer> failures = new ConcurrentHashMap<>();

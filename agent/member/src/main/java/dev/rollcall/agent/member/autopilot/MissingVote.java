@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides whether the cluster lacks the vote of an agent that does not vote at this time. That is so from the restart of a
  * voter, with or without its data, until it votes again or the other voters are complete. Thread-safe.
+ *
+ * <p>Without the last condition, a pod whose vote another agent has taken would block the updates of its StatefulSet.
  */
 public final class MissingVote {
     private final String name;
