@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs HAProxy, nginx and Prometheus with the configurations of the examples and of docs/discovery.md. Only ports are
- * replaced. Tests are skipped if the program is not installed.
+ * Runs HAProxy, nginx and Prometheus with the configurations of the examples and of docs/integrations.md. Only ports
+ * are replaced. Tests are skipped if the program is not installed.
  */
 @LongTest(seconds = 25)
 class ExampleConfigsIT {
@@ -157,9 +157,9 @@ class ExampleConfigsIT {
         }
     }
 
-    /** Returns the configuration in docs/discovery.md for this agent. */
+    /** Returns the configuration in docs/integrations.md for this agent. */
     private static String prometheusConfig() throws IOException {
-        String page = Files.readString(Path.of("../../docs/discovery.md"));
+        String page = Files.readString(Path.of("../../docs/integrations.md"));
         int start = page.indexOf("scrape_configs:");
         return page.substring(start, page.indexOf("```", start))
                 .replace("127.0.0.1:2379", "127.0.0.1:" + agent.clientPort());

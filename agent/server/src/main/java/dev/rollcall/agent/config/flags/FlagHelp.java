@@ -115,25 +115,7 @@ public final class FlagHelp {
 
                 ## Services file
 
-                ```yaml
-                services:
-                  - name: orders
-                    port: 8080
-                    zone: eu-1
-                    tags: [blue]
-                    meta: {version: "7"}
-                    ttl: 10s
-                    checks:
-                      - http: http://127.0.0.1:8080/healthz
-                        interval: 2s
-                        timeout: 1s
-                        rise: 2
-                        fall: 3
-                ```
-
-                `name` and `port` are required. `id`, `address` and `weight` are also supported. A key without a value means the default.
-                Unknown keys are errors, except those at the top that begin with `x-` or define an anchor.
-                A check with an `https://` URL can have `ca-file: FILE` or `tls-verify: false`, like the flags above.
+                [services.md](services.md#the-services-file) describes it.
                 """);
         return page.toString();
     }

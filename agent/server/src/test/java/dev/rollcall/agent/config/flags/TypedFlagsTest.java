@@ -217,8 +217,8 @@ class TypedFlagsTest {
     /** Exit code 1 is a warning, which gets traffic. */
     @Test
     void commandInTheManualCanFail() throws Exception {
-        Matcher example =
-                Pattern.compile("--check \"(exec:.*?)\"").matcher(Files.readString(Path.of("../../docs/discovery.md")));
+        String page = Files.readString(Path.of("../../docs/health-checks.md"));
+        Matcher example = Pattern.compile("--check \"(exec:.*?)\"").matcher(page);
         assertTrue(example.find());
         AgentConfig config = load("--service a --service-port 1", Map.of("ROLLCALL_APP_CHECK", example.group(1)));
         CheckAction action =
