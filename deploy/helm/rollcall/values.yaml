@@ -1,4 +1,4 @@
-# Number of voters, 3 or 5. Do not change it after the first start: docs/operations.md describes how to add a member.
+# Number of voters, 3 or 5. Do not change it after the first start: docs/membership.md describes how to add a member.
 voters: 3
 
 image: rollcall:0.2.0
