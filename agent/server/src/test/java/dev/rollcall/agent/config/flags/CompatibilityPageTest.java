@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks {@code docs/compatibility.md}. {@code MetricNamesIT} checks its list of metrics. */
+/** Checks {@code docs/compatibility.md} and {@code ETCD.md}. {@code MetricNamesIT} checks the list of metrics. */
 class CompatibilityPageTest {
     private static final Path ROOT = Path.of("..", "..").toAbsolutePath().normalize();
     private static final Path PAGE = ROOT.resolve("docs/compatibility.md");
@@ -87,8 +87,9 @@ class CompatibilityPageTest {
                 sources.put(file.getFileName().toString().replace(".java", ""), Files.readString(file));
             }
         }
+        String index = Files.readString(ROOT.resolve("agent/server/src/test/ETCD.md"));
         Matcher test =
-                Pattern.compile("`([A-Za-z0-9]+(?:Test|IT))\\.([A-Za-z0-9]+)`").matcher(Files.readString(PAGE));
+                Pattern.compile("`([A-Za-z0-9]+(?:Test|IT))\\.([A-Za-z0-9]+)`").matcher(index);
         int found = 0;
         while (test.find()) {
             String source = sources.getOrDefault(test.group(1), "");
