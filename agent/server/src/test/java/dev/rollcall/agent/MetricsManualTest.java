@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Checks that {@code docs/metrics.md} lists exactly the {@code rollcall_*} metrics that the agent's code names. */
-class MetricsPageTest {
+class MetricsManualTest {
     private static final Path ROOT = Path.of("..", "..");
     private static final Pattern NAME = Pattern.compile("[\"`](rollcall_[a-z0-9_]+)[\"`]");
 
