@@ -13,7 +13,6 @@ import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
-import dev.rollcall.agent.etcd.concurrency.ConcurrencyBackend;
 import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.EtcdError;
@@ -31,6 +30,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /** The etcd API on a {@link FakeMember}, with one event loop for the calls. */
@@ -52,11 +52,21 @@ public final class MemberBackendFixture implements AutoCloseable {
     }
 
     public MemberBackendFixture(EtcdLimits limits, StateLimits stateLimits, boolean cold, MemberRole role) {
+        this(limits, stateLimits, cold, role, (vertx, backend) -> backend);
+    }
+
+    /** @param front returns the backend that gets the calls, in front of that of the member */
+    public MemberBackendFixture(
+            EtcdLimits limits,
+            StateLimits stateLimits,
+            boolean cold,
+            MemberRole role,
+            BiFunction<Vertx, Backend, Backend> front) {
         vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1).setWorkerPoolSize(4));
         loop = vertx.getOrCreateContext();
         member = new FakeMember(vertx, stateLimits, cold, role);
         backend = new MemberBackend(vertx, member.parts(), limits, MemberConfig.Auth.DEFAULT);
-        calls = new ConcurrencyBackend(vertx, new Backend() {
+        calls = front.apply(vertx, new Backend() {
             @Override
             public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
                 return backend.unary(method, request, context).onFailure(cause -> refusals.incrementAndGet());

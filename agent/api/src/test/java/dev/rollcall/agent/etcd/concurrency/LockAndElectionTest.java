@@ -41,7 +41,9 @@ import dev.rollcall.storage.api.ResignRequest;
 import dev.rollcall.storage.api.ResignResponse;
 import dev.rollcall.storage.api.UnlockRequest;
 import dev.rollcall.storage.api.UnlockResponse;
+import dev.rollcall.storage.apply.StateLimits;
 import dev.rollcall.storage.lease.Lessor;
+import dev.rollcall.storage.member.MemberRole;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterEach;
@@ -52,7 +54,11 @@ class LockAndElectionTest {
     private static final int UNKNOWN = 2;
 
     private final MemberBackendFixture local = new MemberBackendFixture(
-            EtcdLimits.DEFAULT.toBuilder().leaderlessMs(50).build());
+            EtcdLimits.DEFAULT.toBuilder().leaderlessMs(50).build(),
+            StateLimits.DEFAULTS,
+            false,
+            MemberRole.VOTER,
+            ConcurrencyBackend::new);
 
     @AfterEach
     void close() {
