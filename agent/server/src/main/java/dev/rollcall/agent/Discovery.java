@@ -100,19 +100,20 @@ final class Discovery {
                 role.backend(),
                 AgentRole.as(config.auth().reader(), role.backend()),
                 ofQueries,
-                registry.table().lookup(),
+                registry.table(),
                 catalog,
                 config.identity().agentId(),
                 config.discovery().datacenter(),
-                blockingQueries);
+                blockingQueries,
+                HeapShares.ofThisProcess().consulValueBytes());
         DiscoveryRoutes lists = new DiscoveryRoutes(
                 registry,
                 catalog,
-                dns.serve(
-                        registry.table().lookup(),
-                        catalog.names(),
-                        config.discovery().datacenter()),
-                view(config, role),
+                dns.serve(registry.table(), catalog.names(), config.discovery().datacenter()),
+                new AgentView(
+                        config.identity().agentId(),
+                        config.identity().role().name().toLowerCase(Locale.ROOT),
+                        role::upstream),
                 maxWaiting);
         HistoryRoutes historyRoutes = new HistoryRoutes(history.reader());
         ConsulRoutes consul = new ConsulRoutes(
@@ -150,25 +151,6 @@ final class Discovery {
                 config.discovery().protection()
                         ? EndpointTable.withProtection(vertx, lookups, HostResolver.ofSuspects(vertx)::resolve)
                         : new EndpointTable(vertx, lookups));
-    }
-
-    private static AgentView view(AgentConfig config, AgentRole role) {
-        return new AgentView() {
-            @Override
-            public String id() {
-                return config.identity().agentId();
-            }
-
-            @Override
-            public String role() {
-                return config.identity().role().name().toLowerCase(Locale.ROOT);
-            }
-
-            @Override
-            public @Nullable String upstream() {
-                return role.upstream();
-            }
-        };
     }
 
     /** Returns the number of configured health checks. */

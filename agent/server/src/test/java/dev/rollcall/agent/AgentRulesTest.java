@@ -13,6 +13,8 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.TableSnapshot;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.RoutingContext;
@@ -154,4 +156,32 @@ class AgentRulesTest {
                     "java.util..",
                     "org.apiguardian.api",
                     "org.jspecify..");
+
+    @ArchTest
+    static final ArchRule ONLY_THE_CATALOG_KNOWS_ALL_SERVICES = noClasses()
+            .that()
+            .resideInAnyPackage(AGENT + "http..", AGENT + "dns..", AGENT + "consul..", AGENT + "page..")
+            .should()
+            .dependOnClassesThat()
+            .belongToAnyOf(TableSnapshot.class)
+            .orShould()
+            .callMethod(EndpointTable.class, "subscribeAll", Runnable.class)
+            .orShould()
+            .callMethod(EndpointTable.class, "snapshot");
+
+    @ArchTest
+    static final ArchRule KEYS_AND_SESSIONS_KNOW_NO_HTTP = noClasses()
+            .that()
+            .resideInAPackage(AGENT + "consul..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage(AGENT + "http..", "io.vertx.core.http..", "io.vertx.ext.web..");
+
+    @ArchTest
+    static final ArchRule GRPC_KNOWS_NO_ETCD = noClasses()
+            .that()
+            .resideInAPackage(AGENT + "grpc..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage(AGENT + "call..", "dev.rollcall.storage..");
 }

@@ -26,7 +26,7 @@ public final class DnsResolver {
 
     /** @param ttlSeconds TTL of records while the table is current */
     public DnsResolver(DnsZone zone, EndpointTable table, int ttlSeconds) {
-        this(zone, table.lookup(), DnsCatalog.of(table), ttlSeconds);
+        this(zone, table, DnsCatalog.of(table), ttlSeconds);
     }
 
     /** Creates a resolver that needs no table of all services. */

@@ -32,10 +32,10 @@ import org.jspecify.annotations.Nullable;
  * #ageMs} returns its age. A table that has reached its limit in bytes says what it lacks: {@link
  * TableSnapshot#isIncomplete}.
  *
- * <p>Callers that need one service use {@link #lookup}, which does not tell whether the table holds the others.
+ * <p>Callers that need one service use it as a {@link Lookup}, which does not tell whether the table holds the others.
  */
 @SuppressWarnings("InlineMeSuggester")
-public final class EndpointTable {
+public final class EndpointTable implements Lookup {
     /** Maximum time for which a lost instance is listed as a suspect. */
     public static final long MAX_SUSPECT_MS = MassLossProtection.SUSPECT_MS;
 
@@ -168,10 +168,16 @@ public final class EndpointTable {
         return model.snapshot();
     }
 
-    /** Returns the view of this table for single services. */
-    @API(status = API.Status.INTERNAL)
-    public Lookup lookup() {
-        return new TableLookup(this);
+    @Override
+    public Future<Found> find(String service) {
+        return ready().succeeded()
+                ? Future.succeededFuture(snapshot().find(service))
+                : Future.failedFuture(new NotLoadedException());
+    }
+
+    @Override
+    public @Nullable Version version() {
+        return ready().succeeded() ? snapshot().version() : null;
     }
 
     /** Returns a service, as soon as the table is ready. */
@@ -180,6 +186,7 @@ public final class EndpointTable {
     }
 
     /** Returns the milliseconds since the table was last known to be current. */
+    @Override
     public long ageMs() {
         return feed.ageMs();
     }
@@ -199,11 +206,13 @@ public final class EndpointTable {
      * Whether the table was loaded from one member without a quorum and may lack recent changes. Once a quorum has
      * confirmed the table, it is never stale again; {@link #ageMs} then grows instead.
      */
+    @Override
     public boolean isStale() {
         return !feed.isConfirmed();
     }
 
     /** Whether the table may lack recent changes: it {@link #isStale}, or the store does not respond. */
+    @Override
     public boolean isOutdated() {
         return feed.isOutdated();
     }
@@ -213,6 +222,7 @@ public final class EndpointTable {
      *
      * @param listener called on the caller's context
      */
+    @Override
     public Subscription subscribe(String service, EndpointListener listener) {
         Subscriber subscriber = new Subscriber(loop.caller(), listener);
         loop.run(() -> {
@@ -353,8 +363,8 @@ public final class EndpointTable {
         });
     }
 
-    /** See {@link Lookup#confirm}. */
-    Future<Void> confirm() {
+    @Override
+    public Future<Void> confirm() {
         return loop.call(() -> loop.withTimeout(
                         CONFIRM_TIMEOUT_MS,
                         store.range(new KeyValue.Range(

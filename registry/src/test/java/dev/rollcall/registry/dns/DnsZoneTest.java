@@ -364,8 +364,7 @@ class DnsZoneTest {
     }
 
     private QueryData data() {
-        return new QueryData(
-                table.lookup()::find, DnsCatalog.of(table), table.snapshot().index());
+        return new QueryData(table::find, DnsCatalog.of(table), table.snapshot().index());
     }
 
     @Test
@@ -384,7 +383,7 @@ class DnsZoneTest {
                 return Future.failedFuture("the store is away");
             }
         };
-        DnsResolver resolver = new DnsResolver(zone, table.lookup(), remote, 0);
+        DnsResolver resolver = new DnsResolver(zone, table, remote, 0);
 
         Future<DnsAnswer> answer = resolver.lookUpShort("7.0.0.10.in-addr.arpa.", DnsRecordType.PTR);
         assertFalse(answer.isComplete());

@@ -12,6 +12,7 @@ import dev.rollcall.storage.api.StatusResponse;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.RoutingContext;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -53,6 +54,16 @@ public final class MemberList {
             return Future.failedFuture("too many concurrent requests for the member list: try again");
         }
         return list().onComplete(done -> running.decrementAndGet());
+    }
+
+    /** Handles {@code GET /v1/members}. */
+    void respond(RoutingContext context) {
+        get().onSuccess(list -> context.response()
+                        .putHeader("Content-Type", "application/json")
+                        .putHeader("Cache-Control", "no-store")
+                        .end(list.encode()))
+                .onFailure(failure -> StoreErrors.problem("the member list is not available", failure)
+                        .send(context));
     }
 
     private Future<JsonArray> list() {

@@ -22,8 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
 
 /**
- * Compares queries through the catalog's index with full scans. {@code BENCHMARKS.md} describes how to run it and
- * contains its output. One process measures one number of instances.
+ * Compares queries through the catalog's index with full scans. One process measures one number of instances.
  */
 public final class CatalogBenchmark {
     private static final long QUERY_NANOS = TimeUnit.SECONDS.toNanos(2);

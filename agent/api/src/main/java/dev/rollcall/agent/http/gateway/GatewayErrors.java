@@ -2,7 +2,6 @@ package dev.rollcall.agent.http.gateway;
 
 import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.http.RequestFailures;
-import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;
@@ -23,8 +22,6 @@ final class GatewayErrors {
         Throwable cause = context.failure();
         if (cause instanceof EtcdException error) {
             send(context, new GrpcStatus(error.code(), error.text()));
-        } else if (cause instanceof RejectedException rejected) {
-            sendHttp(context, rejected.status(), String.valueOf(rejected.getMessage()));
         } else {
             RequestFailures.respond(context, maxBodyBytes, GatewayErrors::sendHttp);
         }

@@ -79,9 +79,8 @@ public final class ConsulRoutes {
 
     public ConsulRoutes(Registry registry, Catalog catalog, AgentInfo agent, BlockingQueries blockingQueries) {
         this.lists = new ListResponses(MAX_LISTS);
-        TableQueries queries =
-                new TableQueries(registry.table().lookup(), catalog, agent.datacenter(), lists, blockingQueries);
-        this.catalog = new CatalogRoutes(registry.table().lookup(), catalog, queries, agent);
+        TableQueries queries = new TableQueries(registry.table(), catalog, agent.datacenter(), lists, blockingQueries);
+        this.catalog = new CatalogRoutes(registry.table(), catalog, queries, agent);
         this.cluster = new ClusterRoutes(agent, this.catalog, queries);
         this.services = new ServiceRoutes(registry.services(), queries, agent);
         this.registration = new RegistrationRoutes(registry, agent.name());

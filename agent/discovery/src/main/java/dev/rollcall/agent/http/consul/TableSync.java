@@ -25,7 +25,7 @@ final class TableSync {
 
     TableSync(Registry registry) {
         this.services = registry.services();
-        this.table = registry.table().lookup();
+        this.table = registry.table();
     }
 
     /**

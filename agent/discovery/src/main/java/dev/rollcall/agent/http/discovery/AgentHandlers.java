@@ -3,6 +3,7 @@ package dev.rollcall.agent.http.discovery;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.http.Parameters;
 import dev.rollcall.agent.http.Problem;
+import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.registry.local.DrainCancelledException;
 import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.local.UnknownServiceException;
@@ -13,7 +14,6 @@ import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Set;
 import java.util.concurrent.TimeoutException;
-import org.jspecify.annotations.Nullable;
 
 /** Handlers for the local services of this agent: status and draining. */
 final class AgentHandlers {
@@ -43,11 +43,8 @@ final class AgentHandlers {
     }
 
     void drain(RoutingContext context, Buffer received) {
-        JsonObject body = parse(context, received);
+        JsonObject body = parse(received);
         boolean wait = Parameters.exactFlag(context, "wait");
-        if (body == null) {
-            return;
-        }
         String service = body.getString("service");
         Future<Void> done;
         if (body.getBoolean("undo", false)) {
@@ -61,10 +58,9 @@ final class AgentHandlers {
     }
 
     /**
-     * Parses the body of a drain request. If it is invalid, sends the error response and returns null. Unknown fields
-     * are rejected, so that a misspelt "service" does not drain all services.
+     * Parses the body of a drain request. Unknown fields are rejected, so that a misspelt "service" does not drain all.
      */
-    private static @Nullable JsonObject parse(RoutingContext context, Buffer body) {
+    private static JsonObject parse(Buffer body) {
         if (body.length() == 0) {
             return new JsonObject();
         }
@@ -78,9 +74,8 @@ final class AgentHandlers {
         } catch (DecodeException malformed) {
             // Handled by the error response below.
         }
-        Problem.badRequest("invalid body: send {\"service\":\"orders\"}, {\"undo\":true}, both, or nothing")
-                .send(context);
-        return null;
+        throw new RejectedException(
+                400, "invalid body: send {\"service\":\"orders\"}, {\"undo\":true}, both, or nothing");
     }
 
     private static void sendError(RoutingContext context, Throwable cause) {

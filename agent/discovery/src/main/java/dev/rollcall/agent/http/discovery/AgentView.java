@@ -1,19 +1,11 @@
 package dev.rollcall.agent.http.discovery;
 
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Properties of the agent returned by {@code /v1/agent}; read for each request. */
-public interface AgentView {
-    /** Returns the agent's name. */
-    String id();
-
-    /** Returns {@code voter} or {@code client}. */
-    String role();
-
-    /**
-     * Returns the member that a client agent is connected to, as {@code host:port}; null on a member or while
-     * disconnected.
-     */
-    @Nullable
-    String upstream();
-}
+/**
+ * Properties of the agent that {@code /v1/agent} returns.
+ *
+ * @param upstream returns the member that a client agent is connected to, as {@code host:port}; null if there is none
+ */
+public record AgentView(String id, String role, Supplier<@Nullable String> upstream) {}

@@ -100,7 +100,7 @@ public final class DiscoveryRoutes {
     }
 
     DiscoveryRoutes(Registry registry, Catalog catalog, DnsResolver dns, AgentView agent, Limits limits) {
-        this.lookup = registry.table().lookup();
+        this.lookup = registry.table();
         this.losses = new LossConfirmationHandler(registry.table()::confirmLosses);
         this.catalog = catalog;
         this.dns = dns;
@@ -232,10 +232,10 @@ public final class DiscoveryRoutes {
     private void service(RoutingContext context) {
         String name = context.pathParam("name");
         if (!DnsLabel.isLegal(name)) {
-            Problem.badRequest("'" + name + "' is not a service name: use 1 to 63 of a-z, 0-9 and '-', "
-                            + "not starting or ending with '-'")
-                    .send(context);
-            return;
+            throw new RejectedException(
+                    400,
+                    "'" + name + "' is not a service name: use 1 to 63 of a-z, 0-9 and '-', "
+                            + "not starting or ending with '-'");
         }
         boolean all = Parameters.exactFlag(context, "all");
         if (isStream(context)) {
@@ -275,8 +275,7 @@ public final class DiscoveryRoutes {
             BooleanSupplier incomplete,
             Function<BiConsumer<T, Boolean>, Subscription> subscribe) {
         if (context.request().getParam("filter") != null) {
-            Problem.badRequest("event streams do not support filters").send(context);
-            return;
+            throw new RejectedException(400, "event streams do not support filters");
         }
         if (streams.incrementAndGet() > limits.streams()) {
             streams.decrementAndGet();
@@ -291,17 +290,14 @@ public final class DiscoveryRoutes {
     private void resolve(RoutingContext context) {
         String name = context.request().getParam("name");
         if (name == null || name.isEmpty() || name.length() > 255) {
-            Problem.badRequest(
-                            "the parameter name is required, with at most 255 characters: /resolve?name=orders&type=SRV")
-                    .send(context);
-            return;
+            throw new RejectedException(
+                    400, "the parameter name is required, with at most 255 characters: /resolve?name=orders&type=SRV");
         }
         String typeName = context.request().getParam("type", "A");
         DnsRecordType type = type(typeName);
         if (type == null) {
-            Problem.badRequest("type '" + typeName + "' is not supported: use A, AAAA, SRV, TXT, PTR, NS or SOA")
-                    .send(context);
-            return;
+            throw new RejectedException(
+                    400, "type '" + typeName + "' is not supported: use A, AAAA, SRV, TXT, PTR, NS or SOA");
         }
         if (lookup.version() == null) {
             throw new Lookup.NotLoadedException();

@@ -1,8 +1,10 @@
 package dev.rollcall.agent.http.discovery;
 
 import dev.rollcall.agent.http.AllowedMethods;
+import dev.rollcall.agent.http.PartStream;
 import dev.rollcall.agent.http.Problem;
 import dev.rollcall.agent.http.StoreErrors;
+import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.registry.history.HistoryEvent;
 import dev.rollcall.registry.history.HistoryReader;
 import dev.rollcall.registry.history.HistoryReader.Query;
@@ -10,7 +12,6 @@ import dev.rollcall.registry.history.HistoryReader.Result;
 import dev.rollcall.registry.history.InstanceChange;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.InvalidServiceException;
-import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
@@ -28,8 +29,6 @@ public final class HistoryRoutes {
     public static final int MAX_REQUESTS = 20;
 
     private static final int DEFAULT_EVENTS = 100;
-    private static final long STALL_TIMEOUT_MS = 60_000;
-
     private final HistoryReader reader;
     private final AtomicInteger requests = new AtomicInteger();
 
@@ -55,8 +54,7 @@ public final class HistoryRoutes {
         try {
             query = query(context);
         } catch (InvalidServiceException | IllegalArgumentException invalid) {
-            Problem.badRequest(String.valueOf(invalid.getMessage())).send(context);
-            return;
+            throw new RejectedException(400, String.valueOf(invalid.getMessage()));
         }
         if (requests.incrementAndGet() > MAX_REQUESTS) {
             requests.decrementAndGet();
@@ -73,12 +71,9 @@ public final class HistoryRoutes {
     }
 
     private void send(RoutingContext context, JsonObject body) {
-        HttpServerResponse response = DiscoveryRoutes.jsonHead(context);
-        long timeout = context.vertx().setTimer(STALL_TIMEOUT_MS, ignored -> response.reset());
-        response.end(body.encode()).onComplete(ignored -> {
-            context.vertx().cancelTimer(timeout);
-            requests.decrementAndGet();
-        });
+        DiscoveryRoutes.jsonHead(context);
+        PartStream.send(context, () -> false, stream -> stream.write(body.toBuffer(), true))
+                .onComplete(sent -> requests.decrementAndGet());
     }
 
     /** Throws an exception whose message tells the client what to correct. */

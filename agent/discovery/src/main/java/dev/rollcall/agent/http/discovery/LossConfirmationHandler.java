@@ -1,7 +1,7 @@
 package dev.rollcall.agent.http.discovery;
 
-import dev.rollcall.agent.http.Problem;
 import dev.rollcall.agent.http.StoreErrors;
+import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.registry.model.DnsLabel;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
@@ -23,8 +23,7 @@ final class LossConfirmationHandler {
     void confirm(RoutingContext context) {
         String service = context.pathParam("name");
         if (!DnsLabel.isLegal(service)) {
-            Problem.badRequest("'" + service + "' is not a service name").send(context);
-            return;
+            throw new RejectedException(400, "'" + service + "' is not a service name");
         }
         confirmLosses
                 .apply(service)

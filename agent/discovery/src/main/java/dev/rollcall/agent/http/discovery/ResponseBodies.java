@@ -128,7 +128,7 @@ final class ResponseBodies {
         return new JsonObject()
                 .put("id", agent.id())
                 .put("role", agent.role())
-                .put("upstream", agent.upstream())
+                .put("upstream", agent.upstream().get())
                 .put("checkProblem", checkProblem == null ? null : checkProblem.text())
                 .put(
                         "catalog",

@@ -97,7 +97,11 @@ final class DiscoveryFixture implements AutoCloseable {
         catalog = new Catalog(vertx, registry.table(), filters, 10_000);
         DnsResolver dns = new DnsResolver(new DnsZone(DnsZone.DEFAULT_DOMAIN), registry.table(), 0);
         routes = new DiscoveryRoutes(
-                registry, catalog, dns, new View(), new Limits(MAX_STREAMS, MAX_LISTS, heartbeatMs));
+                registry,
+                catalog,
+                dns,
+                new AgentView("n1", "client", () -> upstream),
+                new Limits(MAX_STREAMS, MAX_LISTS, heartbeatMs));
         routes.mountOn(router);
         Await.value(server.requestHandler(router).listen(0, "127.0.0.1"));
     }
@@ -238,22 +242,5 @@ final class DiscoveryFixture implements AutoCloseable {
     public void close() {
         catalog.close();
         Await.value(vertx.close());
-    }
-
-    private final class View implements AgentView {
-        @Override
-        public String id() {
-            return "n1";
-        }
-
-        @Override
-        public String role() {
-            return "client";
-        }
-
-        @Override
-        public @Nullable String upstream() {
-            return upstream;
-        }
     }
 }

@@ -1,6 +1,5 @@
 package dev.rollcall.agent.http.consul.kv;
 
-import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.catalog.Catalog;
@@ -61,32 +60,9 @@ public final class KvRoutes {
      * @param catalog finds the services of these checks
      * @param node name of this agent
      * @param datacenter the only datacenter whose data can be requested
+     * @param valueBytes limit of the memory of values in all requests and responses together
      */
     public KvRoutes(
-            Vertx vertx,
-            Backend clients,
-            Backend anonymous,
-            Backend agent,
-            Lookup table,
-            Catalog catalog,
-            String node,
-            String datacenter,
-            BlockingQueries blockingQueries) {
-        this(
-                vertx,
-                clients,
-                anonymous,
-                agent,
-                table,
-                catalog,
-                node,
-                datacenter,
-                blockingQueries,
-                HeapShares.ofThisProcess().consulValueBytes());
-    }
-
-    /** @param valueBytes limit of the memory of values in all requests and responses together */
-    KvRoutes(
             Vertx vertx,
             Backend clients,
             Backend anonymous,

@@ -87,16 +87,7 @@ final class KvFixture implements AutoCloseable {
         table.start();
         Await.value(table.ready());
         routes = new KvRoutes(
-                vertx,
-                backend,
-                backend,
-                backend,
-                table.lookup(),
-                catalog(),
-                NODE,
-                "dc1",
-                blockingQueries,
-                MAX_VALUE_MEMORY);
+                vertx, backend, backend, backend, table, catalog(), NODE, "dc1", blockingQueries, MAX_VALUE_MEMORY);
         Router router = Router.router(vertx);
         routes.mountOn(router);
         server = vertx.createHttpServer().requestHandler(router);
