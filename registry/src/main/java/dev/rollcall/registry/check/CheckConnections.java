@@ -1,5 +1,6 @@
 package dev.rollcall.registry.check;
 
+import dev.rollcall.net.store.ConnectionRace;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.port.HostLookup;
 import io.vertx.core.Future;
@@ -137,8 +138,16 @@ final class CheckConnections {
             long timeoutMs,
             Function<C, Future<T>> exchange) {
         Promise<Void> finished = Promise.promise();
-        Future<T> result = new ConnectionRace<>(loop, target.addresses(), connect, close)
-                .run()
+        // The clients throw on some invalid targets; compose turns the exception into a failed future.
+        Future<T> result = Future.fromCompletionStage(new ConnectionRace<>(
+                                loop,
+                                target.addresses(),
+                                address -> Future.succeededFuture(address)
+                                        .compose(connect)
+                                        .toCompletionStage(),
+                                close,
+                                failure -> TlsFailures.reason(failure) != null)
+                        .run())
                 .compose(connection -> {
                     // Set first, because a connection opened after the timeout is closed immediately.
                     finished.future().onComplete(ignored -> close.accept(connection));

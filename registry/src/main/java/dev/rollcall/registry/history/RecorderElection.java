@@ -4,7 +4,6 @@ import dev.rollcall.net.Backoff;
 import dev.rollcall.net.store.KeyMirror;
 import dev.rollcall.registry.local.RenewedLease;
 import dev.rollcall.registry.loop.EventLoopExecutor;
-import dev.rollcall.registry.mirror.RegistryLoop;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
@@ -68,7 +67,7 @@ final class RecorderElection {
         this.listener = listener;
         this.lease = new RenewedLease(loop, store, this::restart);
         this.mirror = KeyMirror.ofKeys(
-                new RegistryLoop(loop),
+                loop,
                 StoreSource.ofKeys(store, List.of(KEY)),
                 (revision, changes) -> changes.forEach(change -> update(change.deleted() ? null : change.pair())),
                 (revision, found) ->

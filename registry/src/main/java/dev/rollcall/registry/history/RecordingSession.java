@@ -4,7 +4,6 @@ import dev.rollcall.net.store.KeyMirror;
 import dev.rollcall.registry.history.HistoryLoader.Loaded;
 import dev.rollcall.registry.history.InstanceTracker.Observed;
 import dev.rollcall.registry.loop.EventLoopExecutor;
-import dev.rollcall.registry.mirror.RegistryLoop;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
@@ -150,10 +149,7 @@ final class RecordingSession {
             enqueue(missed.get(i), after);
         }
         mirror = KeyMirror.ofChanges(
-                new RegistryLoop(loop),
-                StoreSource.ofPrefix(store, Position.WATCHED),
-                new Changes(),
-                loaded.revision());
+                loop, StoreSource.ofPrefix(store, Position.WATCHED), new Changes(), loaded.revision());
         mirror.start();
         loop.after(limits.checkMs(), this::check);
     }

@@ -2,7 +2,6 @@ package dev.rollcall.registry.local;
 
 import dev.rollcall.net.store.KeyMirror;
 import dev.rollcall.registry.loop.EventLoopExecutor;
-import dev.rollcall.registry.mirror.RegistryLoop;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue;
@@ -166,7 +165,7 @@ final class InstanceKeys {
             mirror.close();
         }
         List<String> keys = trackedKeys().stream().map(TrackedKey::key).toList();
-        mirror = KeyMirror.ofKeys(new RegistryLoop(loop), StoreSource.ofKeys(store, keys), this::changed, this::listed);
+        mirror = KeyMirror.ofKeys(loop, StoreSource.ofKeys(store, keys), this::changed, this::listed);
         mirror.start();
     }
 

@@ -2,7 +2,6 @@ package dev.rollcall.registry.local;
 
 import dev.rollcall.net.store.LeaseKeeper;
 import dev.rollcall.registry.loop.EventLoopExecutor;
-import dev.rollcall.registry.mirror.RegistryLoop;
 import dev.rollcall.registry.port.KeyValue;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
@@ -67,10 +66,7 @@ public final class RenewedLease {
             stopRenewals();
             id = granted;
             keeper = new LeaseKeeper(
-                    new RegistryLoop(loop),
-                    grant.ttlSeconds(),
-                    () -> store.renew(granted).toCompletionStage(),
-                    this::lost);
+                    loop, grant.ttlSeconds(), () -> store.renew(granted).toCompletionStage(), this::lost);
             keeper.start();
             return null;
         });

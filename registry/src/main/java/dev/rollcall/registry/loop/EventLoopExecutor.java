@@ -1,5 +1,6 @@
 package dev.rollcall.registry.loop;
 
+import dev.rollcall.net.store.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -14,7 +15,7 @@ import org.apiguardian.api.API;
  * Runs tasks on one Vert.x event loop. State that is only accessed from these tasks needs no lock. {@link #run} and
  * {@link #call} may be called from any thread, the other methods only on the loop.
  */
-public final class EventLoopExecutor {
+public final class EventLoopExecutor implements EventLoop {
     private final Vertx vertx;
     private final Scheduler scheduler;
 
@@ -31,6 +32,7 @@ public final class EventLoopExecutor {
     }
 
     /** Returns the monotonic time. Thread-safe. */
+    @Override
     public long nanoTime() {
         return scheduler.nanoTime();
     }
@@ -41,6 +43,7 @@ public final class EventLoopExecutor {
     }
 
     /** Returns the source of jitter. Thread-safe. */
+    @Override
     public RandomGenerator random() {
         return scheduler.random();
     }
@@ -65,6 +68,7 @@ public final class EventLoopExecutor {
     }
 
     /** Runs a task on the loop, after all tasks submitted before. */
+    @Override
     public void run(Runnable task) {
         scheduler.run(task);
     }
@@ -89,10 +93,12 @@ public final class EventLoopExecutor {
     }
 
     /** Runs a task on the loop after a delay. Returns the timer id for {@link #cancel}. */
+    @Override
     public long after(long delayMs, Runnable task) {
         return scheduler.after(Math.max(1, delayMs), task);
     }
 
+    @Override
     public void cancel(long timerId) {
         scheduler.cancel(timerId);
     }

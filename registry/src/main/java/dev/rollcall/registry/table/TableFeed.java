@@ -2,7 +2,6 @@ package dev.rollcall.registry.table;
 
 import dev.rollcall.net.store.KeyMirror;
 import dev.rollcall.registry.loop.EventLoopExecutor;
-import dev.rollcall.registry.mirror.RegistryLoop;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue;
@@ -69,10 +68,7 @@ final class TableFeed {
         this.staleAtNanos = loop.nanoTime();
         this.noStaleListUntilNanos = staleAtNanos;
         this.mirror = KeyMirror.ofRange(
-                new RegistryLoop(loop),
-                StoreSource.ofPrefix(store, InstanceRecord.INSTANCES),
-                new Changes(),
-                Load::new);
+                loop, StoreSource.ofPrefix(store, InstanceRecord.INSTANCES), new Changes(), Load::new);
     }
 
     /** Whether a quorum has confirmed a list since the start. Thread-safe. */

@@ -1,7 +1,8 @@
 package dev.rollcall.agent.client;
 
-import dev.rollcall.agent.net.ConnectionRace;
 import dev.rollcall.agent.net.HostResolver;
+import dev.rollcall.agent.store.ContextLoop;
+import dev.rollcall.net.store.ConnectionRace;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -201,8 +202,15 @@ final class EndpointConnector {
         resolving = true;
         return resolver.resolveAll(endpoint.host(), endpoint.port())
                 .onComplete(done -> resolving = false)
-                .compose(addresses -> ConnectionRace.run(
-                        vertx, addresses, this::open, late -> late.client().close()));
+                .compose(addresses -> Future.fromCompletionStage(new ConnectionRace<SocketAddress, Connection>(
+                                new ContextLoop(vertx.getOrCreateContext()),
+                                addresses,
+                                address -> Future.succeededFuture(address)
+                                        .compose(this::open)
+                                        .toCompletionStage(),
+                                late -> late.client().close(),
+                                SSLException.class::isInstance)
+                        .run()));
     }
 
     private Future<Connection> open(SocketAddress resolved) {
