@@ -53,14 +53,6 @@ final class ReadIndexQueue {
         return !rounds.isEmpty();
     }
 
-    /** Removes the reads that are not part of a round. */
-    List<Request> takeWaiting() {
-        List<Request> taken = List.copyOf(waiting);
-        waiting.clear();
-        size -= taken.size();
-        return taken;
-    }
-
     /** Starts a round for all waiting reads. */
     void startRound(long round, long commit) {
         rounds.add(new Round(round, commit, List.copyOf(waiting)));
