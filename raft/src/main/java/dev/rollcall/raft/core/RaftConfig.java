@@ -64,141 +64,35 @@ public record RaftConfig(
 
     /** Returns a copy with other times. */
     public RaftConfig withTicks(int heartbeat, int electionMin, int electionMax) {
-        return toBuilder()
-                .heartbeatTicks(heartbeat)
-                .electionTicksMin(electionMin)
-                .electionTicksMax(electionMax)
-                .build();
-    }
-
-    /** Returns a copy with other limits for append messages. */
-    public RaftConfig withFlow(int appendBytes, int inflightMessages, long inflightBytes) {
-        return toBuilder()
-                .maxAppendBytes(appendBytes)
-                .maxInflightMessages(inflightMessages)
-                .maxInflightBytes(inflightBytes)
-                .build();
+        return new RaftConfig(
+                id,
+                heartbeat,
+                electionMin,
+                electionMax,
+                maxAppendBytes,
+                maxInflightMessages,
+                maxInflightBytes,
+                maxUncommittedBytes,
+                maxTailBytes,
+                maxApplyBytes,
+                maxUndurableBytes,
+                maxPendingReads);
     }
 
     /** Returns a copy with other limits for entries in memory. */
     public RaftConfig withMemory(long uncommittedBytes, long tailBytes, long applyBytes) {
-        return toBuilder()
-                .maxUncommittedBytes(uncommittedBytes)
-                .maxTailBytes(tailBytes)
-                .maxApplyBytes(applyBytes)
-                .build();
-    }
-
-    /** Returns a builder with these values. */
-    public Builder toBuilder() {
-        return new Builder(this);
-    }
-
-    /** Creates a configuration. The methods set the components of the same name. */
-    public static final class Builder {
-        private long id;
-        private int heartbeatTicks;
-        private int electionTicksMin;
-        private int electionTicksMax;
-        private int maxAppendBytes;
-        private int maxInflightMessages;
-        private long maxInflightBytes;
-        private long maxUncommittedBytes;
-        private long maxTailBytes;
-        private long maxApplyBytes;
-        private long maxUndurableBytes;
-        private int maxPendingReads;
-
-        private Builder(RaftConfig from) {
-            id = from.id;
-            heartbeatTicks = from.heartbeatTicks;
-            electionTicksMin = from.electionTicksMin;
-            electionTicksMax = from.electionTicksMax;
-            maxAppendBytes = from.maxAppendBytes;
-            maxInflightMessages = from.maxInflightMessages;
-            maxInflightBytes = from.maxInflightBytes;
-            maxUncommittedBytes = from.maxUncommittedBytes;
-            maxTailBytes = from.maxTailBytes;
-            maxApplyBytes = from.maxApplyBytes;
-            maxUndurableBytes = from.maxUndurableBytes;
-            maxPendingReads = from.maxPendingReads;
-        }
-
-        public Builder id(long value) {
-            id = value;
-            return this;
-        }
-
-        public Builder heartbeatTicks(int value) {
-            heartbeatTicks = value;
-            return this;
-        }
-
-        public Builder electionTicksMin(int value) {
-            electionTicksMin = value;
-            return this;
-        }
-
-        public Builder electionTicksMax(int value) {
-            electionTicksMax = value;
-            return this;
-        }
-
-        public Builder maxAppendBytes(int value) {
-            maxAppendBytes = value;
-            return this;
-        }
-
-        public Builder maxInflightMessages(int value) {
-            maxInflightMessages = value;
-            return this;
-        }
-
-        public Builder maxInflightBytes(long value) {
-            maxInflightBytes = value;
-            return this;
-        }
-
-        public Builder maxUncommittedBytes(long value) {
-            maxUncommittedBytes = value;
-            return this;
-        }
-
-        public Builder maxTailBytes(long value) {
-            maxTailBytes = value;
-            return this;
-        }
-
-        public Builder maxApplyBytes(long value) {
-            maxApplyBytes = value;
-            return this;
-        }
-
-        public Builder maxUndurableBytes(long value) {
-            maxUndurableBytes = value;
-            return this;
-        }
-
-        public Builder maxPendingReads(int value) {
-            maxPendingReads = value;
-            return this;
-        }
-
-        /** Creates the record; throws {@link IllegalArgumentException} for invalid values. */
-        public RaftConfig build() {
-            return new RaftConfig(
-                    id,
-                    heartbeatTicks,
-                    electionTicksMin,
-                    electionTicksMax,
-                    maxAppendBytes,
-                    maxInflightMessages,
-                    maxInflightBytes,
-                    maxUncommittedBytes,
-                    maxTailBytes,
-                    maxApplyBytes,
-                    maxUndurableBytes,
-                    maxPendingReads);
-        }
+        return new RaftConfig(
+                id,
+                heartbeatTicks,
+                electionTicksMin,
+                electionTicksMax,
+                maxAppendBytes,
+                maxInflightMessages,
+                maxInflightBytes,
+                uncommittedBytes,
+                tailBytes,
+                applyBytes,
+                maxUndurableBytes,
+                maxPendingReads);
     }
 }

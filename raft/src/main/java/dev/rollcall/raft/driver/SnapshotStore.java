@@ -41,9 +41,4 @@ public interface SnapshotStore {
 
     /** The received snapshot will not be installed and may be deleted. */
     void discard(SnapshotMeta snapshot);
-
-    /** Returns a store for members whose log is never truncated. All its methods throw. */
-    static SnapshotStore none() {
-        return new UnsupportedSnapshotStore();
-    }
 }

@@ -12,7 +12,6 @@ import dev.rollcall.raft.driver.LogStore;
 import dev.rollcall.raft.driver.LogWrite;
 import dev.rollcall.raft.driver.RaftDriver;
 import dev.rollcall.raft.driver.RecoveredLog;
-import dev.rollcall.raft.driver.SnapshotStore;
 import dev.rollcall.raft.driver.StateMachine;
 import dev.rollcall.raft.driver.Transport;
 import java.util.ArrayDeque;
@@ -41,7 +40,7 @@ final class MemoryMember implements LogStore, Transport, StateMachine {
                 this,
                 this,
                 this,
-                SnapshotStore.none(),
+                new UnsupportedSnapshotStore(),
                 new SplittableRandom(id));
     }
 

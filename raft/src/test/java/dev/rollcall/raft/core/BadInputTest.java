@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.rollcall.raft.core.ChangeResult.Reason;
+import dev.rollcall.raft.testcluster.RaftConfigBuilder;
 import dev.rollcall.raft.testcluster.TestCluster;
 import java.util.Arrays;
 import java.util.Collection;
@@ -28,18 +29,19 @@ class BadInputTest {
                 rejected(TIMES + "10, 10, 20", () -> good.withTicks(10, 10, 20)),
                 rejected(TIMES + "10, 9, 20", () -> good.withTicks(10, 9, 20)),
                 rejected(TIMES + "10, 100, 99", () -> good.withTicks(10, 100, 99)),
-                rejected("maxAppendBytes must be positive, got 0", () -> good.withFlow(0, 1, 1)),
-                rejected("maxInflightMessages must be positive, got 0", () -> good.withFlow(1, 0, 1)),
-                rejected("maxInflightBytes must be positive, got -1", () -> good.withFlow(1, 1, -1)),
+                rejected("maxAppendBytes must be positive, got 0", () -> RaftConfigBuilder.withFlow(good, 0, 1, 1)),
+                rejected(
+                        "maxInflightMessages must be positive, got 0", () -> RaftConfigBuilder.withFlow(good, 1, 0, 1)),
+                rejected("maxInflightBytes must be positive, got -1", () -> RaftConfigBuilder.withFlow(good, 1, 1, -1)),
                 rejected("maxUncommittedBytes must be positive, got 0", () -> good.withMemory(0, 1, 1)),
                 rejected("maxTailBytes must be positive, got 0", () -> good.withMemory(1, 0, 1)),
                 rejected("maxApplyBytes must be positive, got 0", () -> good.withMemory(1, 1, 0)),
                 rejected(
                         "maxUndurableBytes must be positive, got 0",
-                        () -> good.toBuilder().maxUndurableBytes(0).build()),
+                        () -> new RaftConfigBuilder(good).maxUndurableBytes(0).build()),
                 rejected(
                         "maxPendingReads must be positive, got 0",
-                        () -> good.toBuilder().maxPendingReads(0).build()));
+                        () -> new RaftConfigBuilder(good).maxPendingReads(0).build()));
     }
 
     static Stream<Arguments> memberships() {

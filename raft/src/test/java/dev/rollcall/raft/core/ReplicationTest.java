@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.raft.driver.LogWrite;
 import dev.rollcall.raft.sim.DurableLog;
+import dev.rollcall.raft.testcluster.RaftConfigBuilder;
 import dev.rollcall.raft.testcluster.TestCluster;
 import dev.rollcall.raft.testcluster.TestMember;
 import java.util.ArrayList;
@@ -99,7 +100,8 @@ class ReplicationTest {
     @Test
     void laggingFollowerReceivesEntriesFromDisk() {
         TestCluster cluster = new TestCluster(
-                Membership.ofVoters(1L, 2L, 3L), c -> c.withFlow(500, 8, 4_000).withMemory(1 << 20, 300, 200));
+                Membership.ofVoters(1L, 2L, 3L),
+                c -> RaftConfigBuilder.withFlow(c, 500, 8, 4_000).withMemory(1 << 20, 300, 200));
         cluster.elect(1);
         cluster.isolate(3L);
         for (int i = 0; i < 100; i++) {

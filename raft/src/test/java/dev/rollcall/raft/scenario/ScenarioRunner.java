@@ -4,6 +4,7 @@ import dev.rollcall.raft.core.Membership;
 import dev.rollcall.raft.core.Message;
 import dev.rollcall.raft.core.RaftConfig;
 import dev.rollcall.raft.core.RaftInvariantException;
+import dev.rollcall.raft.testcluster.RaftConfigBuilder;
 import dev.rollcall.raft.testcluster.ScriptedRandom;
 import dev.rollcall.raft.testcluster.TestCluster;
 import dev.rollcall.raft.testcluster.TestMember;
@@ -83,7 +84,7 @@ final class ScenarioRunner {
     private static RaftConfig configured(RaftConfig c, CommandArguments words) {
         int heartbeat = (int) words.setting("heartbeat", 1);
         int election = (int) words.setting("election", 10);
-        return c.withTicks(heartbeat, election, 2 * election).toBuilder()
+        return new RaftConfigBuilder(c.withTicks(heartbeat, election, 2 * election))
                 .maxAppendBytes((int) words.setting("append-bytes", c.maxAppendBytes()))
                 .maxInflightMessages((int) words.setting("inflight", c.maxInflightMessages()))
                 .maxInflightBytes(words.setting("inflight-bytes", c.maxInflightBytes()))

@@ -4,6 +4,7 @@ import dev.rollcall.raft.core.Membership;
 import dev.rollcall.raft.core.RaftConfig;
 import dev.rollcall.raft.driver.DirectoryId;
 import dev.rollcall.raft.driver.HandshakeIdentity;
+import dev.rollcall.raft.testcluster.RaftConfigBuilder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -77,9 +78,9 @@ final class SimNodes {
     private RaftConfig settings(long id) {
         RaftConfig config = RaftConfig.defaults(id).withTicks(2, 10, 20);
         if (small) {
-            config = config.withFlow(600, 4, 4_000).withMemory(20_000, 2_000, 1_500);
+            config = RaftConfigBuilder.withFlow(config, 600, 4, 4_000).withMemory(20_000, 2_000, 1_500);
         }
-        return config.toBuilder().maxPendingReads(small ? 16 : 1_000).build();
+        return new RaftConfigBuilder(config).maxPendingReads(small ? 16 : 1_000).build();
     }
 
     /**

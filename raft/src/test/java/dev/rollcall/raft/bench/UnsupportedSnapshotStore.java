@@ -1,6 +1,7 @@
-package dev.rollcall.raft.driver;
+package dev.rollcall.raft.bench;
 
 import dev.rollcall.raft.core.SnapshotMeta;
+import dev.rollcall.raft.driver.SnapshotStore;
 
 /** Snapshot store of a cluster that never truncates its logs, and so never needs a snapshot. */
 final class UnsupportedSnapshotStore implements SnapshotStore {
