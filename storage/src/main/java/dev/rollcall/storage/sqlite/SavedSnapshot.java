@@ -11,6 +11,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.sql.SQLException;
@@ -84,26 +85,10 @@ public final class SavedSnapshot {
         return new SavedSnapshot(path, SnapshotHeader.stateBytes(path));
     }
 
-    /** Creates an empty file for a snapshot, readable by its owner only. Replaces an existing file. */
-    public static FileChannel create(Path path) throws IOException {
-        Files.deleteIfExists(path);
-        PrivateFiles.createFile(path);
-        return FileChannel.open(path, StandardOpenOption.WRITE);
-    }
-
     private static void checkHash(Path path, long stateBytes) throws IOException {
         try (InputStream in = Files.newInputStream(path)) {
             MessageDigest sha = MessageDigest.getInstance("SHA-256");
-            byte[] buffer = new byte[BUFFER_BYTES];
-            long left = stateBytes;
-            while (left > 0) {
-                int read = in.readNBytes(buffer, 0, (int) Math.min(buffer.length, left));
-                if (read == 0) {
-                    throw new IOException(path + " was truncated while it was read");
-                }
-                sha.update(buffer, 0, read);
-                left -= read;
-            }
+            copyState(path, stateBytes, in, new DigestOutputStream(OutputStream.nullOutputStream(), sha));
             if (!Arrays.equals(sha.digest(), in.readNBytes(HASH_BYTES))) {
                 throw damaged(path, "it does not match the hash at its end");
             }
@@ -205,16 +190,20 @@ public final class SavedSnapshot {
     private void copyTo(Path target) throws IOException {
         try (InputStream in = Files.newInputStream(path);
                 OutputStream out = Files.newOutputStream(target)) {
-            byte[] buffer = new byte[BUFFER_BYTES];
-            long left = stateBytes;
-            while (left > 0) {
-                int read = in.readNBytes(buffer, 0, (int) Math.min(buffer.length, left));
-                if (read == 0) {
-                    throw new IOException(path + " was truncated while it was read");
-                }
-                out.write(buffer, 0, read);
-                left -= read;
+            copyState(path, stateBytes, in, out);
+        }
+    }
+
+    private static void copyState(Path path, long stateBytes, InputStream in, OutputStream out) throws IOException {
+        byte[] buffer = new byte[BUFFER_BYTES];
+        long left = stateBytes;
+        while (left > 0) {
+            int read = in.readNBytes(buffer, 0, (int) Math.min(buffer.length, left));
+            if (read == 0) {
+                throw new IOException(path + " was truncated while it was read");
             }
+            out.write(buffer, 0, read);
+            left -= read;
         }
     }
 }
