@@ -388,10 +388,6 @@ public final class ReplicatedState {
         return auth;
     }
 
-    public Admission admission() {
-        return admission;
-    }
-
     /** Index of the last applied entry. */
     public long applied() {
         return applied;

@@ -46,14 +46,9 @@ final class RangeQuery {
         return this;
     }
 
-    /** Whether {@link #build} gave up because the response exceeds the limits of a light read. */
-    boolean heavy() {
-        return heavy;
-    }
-
     /**
-     * Builds the response. Returns null if it is {@link #heavy()}, or if a needed value was compacted meanwhile. Blocks
-     * on disk reads unless the read is light.
+     * Builds the response. Returns null if it exceeds the limits of a light read, or if a needed value was compacted
+     * meanwhile. Blocks on disk reads unless the read is light.
      */
     RangeResponse.@Nullable Builder build(long pinned) {
         List<Revision> found = new ArrayList<>();

@@ -2,7 +2,6 @@ package dev.rollcall.storage.sqlite;
 
 import dev.rollcall.raft.core.SnapshotMeta;
 import dev.rollcall.storage.member.MemberTable;
-import dev.rollcall.storage.row.StateMeta;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -26,13 +25,11 @@ public final class StateCopy implements AutoCloseable {
 
     private final Path path;
     private final SnapshotMeta snapshot;
-    private final StateMeta state;
     private final FileChannel channel;
 
-    private StateCopy(Path path, SnapshotMeta snapshot, StateMeta state, FileChannel channel) {
+    private StateCopy(Path path, SnapshotMeta snapshot, FileChannel channel) {
         this.path = path;
         this.snapshot = snapshot;
-        this.state = state;
         this.channel = channel;
     }
 
@@ -152,7 +149,7 @@ public final class StateCopy implements AutoCloseable {
                     members.membership(),
                     channel.size(),
                     checksum(channel));
-            return new StateCopy(path, snapshot, image.meta(), channel);
+            return new StateCopy(path, snapshot, channel);
         } catch (IOException | RuntimeException e) {
             channel.close();
             throw e;
@@ -162,11 +159,6 @@ public final class StateCopy implements AutoCloseable {
     /** The identity of the copy. */
     public SnapshotMeta snapshot() {
         return snapshot;
-    }
-
-    /** Position of the copied state in the log and in the revision history. */
-    public StateMeta state() {
-        return state;
     }
 
     public long sizeBytes() {
