@@ -23,37 +23,4 @@ public interface StateImage {
 
     /** Passes every row in the order of row ids, without its value. Values are loaded on demand. */
     void forEachRow(Consumer<KvRow> consumer);
-
-    /** The content of an empty state file. */
-    static StateImage empty() {
-        return new StateImage() {
-            @Override
-            public StateMeta meta() {
-                return StateMeta.EMPTY;
-            }
-
-            @Override
-            public List<LeaseRow> leases() {
-                return List.of();
-            }
-
-            @Override
-            public List<AlarmRow> alarms() {
-                return List.of();
-            }
-
-            @Override
-            public List<MemberRow> members() {
-                return List.of();
-            }
-
-            @Override
-            public List<AuthRow> auth() {
-                return List.of();
-            }
-
-            @Override
-            public void forEachRow(Consumer<KvRow> consumer) {}
-        };
-    }
 }

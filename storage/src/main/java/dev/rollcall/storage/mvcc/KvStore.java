@@ -83,16 +83,8 @@ public final class KvStore {
     /**
      * Reads a range. Blocks on disk reads for values that are not in memory.
      *
-     * @throws dev.rollcall.storage.api.EtcdException if the requested revision is compacted or in the future
-     */
-    public RangeResult range(RangeRequest request) {
-        return range(request, ResponseSizeCheck.UNBOUNDED);
-    }
-
-    /**
-     * As above.
-     *
      * @param sizeCheck receives the size of the response while it is built
+     * @throws dev.rollcall.storage.api.EtcdException if the requested revision is compacted or in the future
      */
     public RangeResult range(RangeRequest request, ResponseSizeCheck sizeCheck) {
         operations.range();

@@ -174,11 +174,6 @@ public final class SqliteLog implements LogStore, AutoCloseable {
         return file.reader().recover(file.hard(), inFile.applied(), inFile.term(), RECOVERED_TAIL_BYTES);
     }
 
-    /** As above, for a state file whose last term is unknown. */
-    RecoveredLog recover(long applied) {
-        return file.reader().recover(file.hard(), applied, LogReader.ANY_TERM, RECOVERED_TAIL_BYTES);
-    }
-
     /**
      * Reads entries from {@code first} on: at least one, and no more than fit in {@code maxBytes}. Before
      * {@link #start}.
@@ -292,11 +287,6 @@ public final class SqliteLog implements LogStore, AutoCloseable {
      */
     public long durableIndex() {
         return durable.get();
-    }
-
-    /** Directory id with which this peer first connected, or null. Any thread. */
-    public @Nullable UUID boundDirectory(long member) {
-        return peers.get(member);
     }
 
     /** Directory ids of all peers that have connected. Any thread. */

@@ -12,6 +12,7 @@ import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.mvcc.KvStore;
 import dev.rollcall.storage.mvcc.RangeResult;
+import dev.rollcall.storage.mvcc.ResponseSizeCheck;
 import dev.rollcall.storage.mvcc.RevisionEvents;
 import dev.rollcall.storage.mvcc.RevisionFeed;
 import dev.rollcall.storage.row.KvRow;
@@ -86,7 +87,9 @@ class ConcurrentReadersTest {
             while (!done.get()) {
                 long revision = back == 0 ? 0 : Math.max(1, kv.revision() - back);
                 try {
-                    check(kv.range(ALL.toBuilder().setRevision(revision).build()), revision);
+                    check(
+                            kv.range(ALL.toBuilder().setRevision(revision).build(), ResponseSizeCheck.UNBOUNDED),
+                            revision);
                 } catch (EtcdException e) {
                     assertEquals(EtcdError.COMPACTED.text(), e.text());
                 }

@@ -16,6 +16,7 @@ import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeRequest.SortOrder;
 import dev.rollcall.storage.api.RangeRequest.SortTarget;
 import dev.rollcall.storage.api.RangeResponse;
+import dev.rollcall.storage.mvcc.ResponseSizeCheck;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
@@ -223,7 +224,11 @@ class KeyTest {
         assertTrue(member.get("a", 4).getKey().isEmpty());
         assertTrue(member.get("a", 1).getKey().isEmpty());
         assertEquals(
-                4, member.state().kv().range(request(r -> r.setRevision(2))).revision());
+                4,
+                member.state()
+                        .kv()
+                        .range(request(r -> r.setRevision(2)), ResponseSizeCheck.UNBOUNDED)
+                        .revision());
     }
 
     @Test
@@ -263,7 +268,11 @@ class KeyTest {
     }
 
     private RangeResponse range(UnaryOperator<RangeRequest.Builder> shape) {
-        return member.state().kv().range(request(shape)).body().build();
+        return member.state()
+                .kv()
+                .range(request(shape), ResponseSizeCheck.UNBOUNDED)
+                .body()
+                .build();
     }
 
     private String keys(UnaryOperator<RangeRequest.Builder> shape) {

@@ -13,6 +13,7 @@ import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.lease.LeaseExpiry;
 import dev.rollcall.storage.lease.LeaseView;
 import dev.rollcall.storage.mvcc.HashResult;
+import dev.rollcall.storage.mvcc.ResponseSizeCheck;
 import dev.rollcall.storage.mvcc.RevisionEvents;
 import dev.rollcall.storage.mvcc.RevisionFeed;
 import dev.rollcall.storage.row.KvRow;
@@ -186,7 +187,11 @@ class ModelTest {
                         commands.range().toBuilder().setRevision(revision).build();
                 assertEquals(
                         model.range(request, revision),
-                        member.state().kv().range(request).body().build());
+                        member.state()
+                                .kv()
+                                .range(request, ResponseSizeCheck.UNBOUNDED)
+                                .body()
+                                .build());
             }
         }
 

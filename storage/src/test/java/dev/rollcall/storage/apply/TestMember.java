@@ -20,6 +20,7 @@ import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.api.TxnResponse;
 import dev.rollcall.storage.auth.Principal;
 import dev.rollcall.storage.lease.LeaseExpiry;
+import dev.rollcall.storage.mvcc.ResponseSizeCheck;
 import dev.rollcall.storage.row.KvRow;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -257,10 +258,12 @@ public final class TestMember {
 
     KeyValue get(String key, long revision) {
         List<KeyValue> kvs = state.kv()
-                .range(RangeRequest.newBuilder()
-                        .setKey(bytes(key))
-                        .setRevision(revision)
-                        .build())
+                .range(
+                        RangeRequest.newBuilder()
+                                .setKey(bytes(key))
+                                .setRevision(revision)
+                                .build(),
+                        ResponseSizeCheck.UNBOUNDED)
                 .body()
                 .getKvsList();
         return kvs.isEmpty() ? KeyValue.getDefaultInstance() : kvs.get(0);

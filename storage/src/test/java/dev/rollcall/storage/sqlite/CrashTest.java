@@ -74,12 +74,12 @@ class CrashTest {
             SqliteState state = SqliteState.open(directory, directory.stateFileName(), log::durableIndex);
             StateImage image = state.image();
             long applied = image.meta().applied();
-            RecoveredLog recovered = log.recover(applied);
+            RecoveredLog recovered = log.recover(LogFixtures.anyTerm(applied));
             assertTrue(
                     recovered.lastIndex() >= acknowledged,
                     "the log ends at " + recovered.lastIndex() + ", " + acknowledged + " was acknowledged");
             assertTrue(applied <= recovered.lastIndex());
-            assertEquals(recovered, log.recover(applied));
+            assertEquals(recovered, log.recover(LogFixtures.anyTerm(applied)));
 
             HardStateRow hard = directory.log().hard();
             List<Entry> entries = directory.log().reader().load(1, recovered.lastIndex(), Integer.MAX_VALUE, hard);

@@ -47,7 +47,7 @@ final class CrashWriter implements SqliteLog.Completions {
         SqliteLog log = SqliteLog.open(directory, new MemberIdentity(1, 2));
         SqliteState state = SqliteState.open(directory, directory.stateFileName(), log::durableIndex);
         long applied = state.image().meta().applied();
-        RecoveredLog recovered = log.recover(applied);
+        RecoveredLog recovered = log.recover(LogFixtures.anyTerm(applied));
         CrashWriter writer = new CrashWriter(
                 new SplittableRandom(Long.parseLong(args[1])),
                 log,

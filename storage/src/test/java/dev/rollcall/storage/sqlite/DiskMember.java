@@ -17,6 +17,7 @@ import dev.rollcall.storage.apply.StateImage;
 import dev.rollcall.storage.apply.StateLimits;
 import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;
+import dev.rollcall.storage.mvcc.ResponseSizeCheck;
 import dev.rollcall.storage.sqlite.SnapshotCounts.Step;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -139,7 +140,8 @@ final class DiskMember implements AutoCloseable {
     String get(String key) {
         RangeRequest request =
                 RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
-        var found = state.kv().range(request).body().getKvsList();
+        var found =
+                state.kv().range(request, ResponseSizeCheck.UNBOUNDED).body().getKvsList();
         return found.isEmpty() ? "" : found.get(0).getValue().toStringUtf8();
     }
 

@@ -53,7 +53,9 @@ class LogDamageTest {
 
     private static long lastIndex(Path path, long applied) {
         try (DataDirectory directory = DataDirectory.open(path)) {
-            return SqliteLog.open(directory, null).recover(applied).lastIndex();
+            return SqliteLog.open(directory, null)
+                    .recover(LogFixtures.anyTerm(applied))
+                    .lastIndex();
         }
     }
 

@@ -53,7 +53,7 @@ class LogEndFileTest {
     private static long lastIndex(Path path) {
         try (DataDirectory directory = DataDirectory.open(path);
                 SqliteLog log = SqliteLog.open(directory, OWNER)) {
-            return log.recover(0).lastIndex();
+            return log.recover(LogFixtures.anyTerm(0)).lastIndex();
         }
     }
 

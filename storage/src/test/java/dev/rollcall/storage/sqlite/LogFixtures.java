@@ -4,6 +4,7 @@ import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.EntryKind;
 import dev.rollcall.raft.core.HardState;
 import dev.rollcall.raft.driver.LogWrite;
+import dev.rollcall.storage.row.StateMeta;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -109,5 +110,10 @@ final class LogFixtures {
                 throw new AssertionError(e);
             }
         }
+    }
+
+    /** Position of a state file whose last term is unknown. */
+    static StateMeta anyTerm(long applied) {
+        return new StateMeta(applied, LogReader.ANY_TERM, 1, 0, 0);
     }
 }

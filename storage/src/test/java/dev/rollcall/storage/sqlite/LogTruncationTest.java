@@ -91,7 +91,7 @@ class LogTruncationTest {
         assertEquals(List.of(), reports.next(LogFixtures.Reports.Loaded.class).entries());
         append(601, 602, 2);
         reopen();
-        assertEquals(602, log.recover(450).lastIndex());
+        assertEquals(602, log.recover(LogFixtures.anyTerm(450)).lastIndex());
     }
 
     @Test
@@ -101,12 +101,12 @@ class LogTruncationTest {
         log.truncate(20);
         awaitTruncated(20);
         reopen();
-        RecoveredLog recovered = log.recover(20);
+        RecoveredLog recovered = log.recover(LogFixtures.anyTerm(20));
         assertEquals(new RecoveredLog(new HardState(4, 1, 19), 20, 4, List.of(), List.of()), recovered);
         start();
         append(21, 21, 4);
         reopen();
-        assertEquals(21, log.recover(20).lastIndex());
+        assertEquals(21, log.recover(LogFixtures.anyTerm(20)).lastIndex());
     }
 
     @Test
@@ -146,7 +146,7 @@ class LogTruncationTest {
         append(2_001, 2_050, 1);
         assertEquals(1_900, log.base());
         reopen();
-        assertEquals(2_050, log.recover(2_000).lastIndex());
+        assertEquals(2_050, log.recover(LogFixtures.anyTerm(2_000)).lastIndex());
         assertEquals(150, rows());
     }
 
@@ -165,7 +165,7 @@ class LogTruncationTest {
             log.bind(2, new UUID(1, 2));
         }
         reopen();
-        assertEquals(40, log.recover(0).lastIndex());
+        assertEquals(40, log.recover(LogFixtures.anyTerm(0)).lastIndex());
     }
 
     @Test
@@ -175,7 +175,8 @@ class LogTruncationTest {
         log.truncate(10);
         awaitTruncated(10);
         reopen();
-        DamagedFileException damaged = assertThrows(DamagedFileException.class, () -> log.recover(9));
+        DamagedFileException damaged =
+                assertThrows(DamagedFileException.class, () -> log.recover(LogFixtures.anyTerm(9)));
         assertTrue(String.valueOf(damaged.getMessage()).contains("begins after entry 10"), damaged.getMessage());
     }
 

@@ -83,7 +83,7 @@ class MissingRowTest {
         deleteRow(before);
         RangeRequest old =
                 RangeRequest.newBuilder().setKey(KEY).setRevision(before).build();
-        assertThrows(DamagedFileException.class, () -> member.state.kv().range(old));
+        assertThrows(DamagedFileException.class, () -> member.state.kv().range(old, ResponseSizeCheck.UNBOUNDED));
         assertThrows(DamagedFileException.class, () -> member.state.kv().feed().previous(KEY.toByteArray(), newest));
         assertThrows(DamagedFileException.class, () -> member.state.kv().feed().history(before, newest, 10));
         assertEquals("new", member.get("k"));

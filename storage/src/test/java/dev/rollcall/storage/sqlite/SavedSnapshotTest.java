@@ -15,6 +15,7 @@ import dev.rollcall.storage.apply.ReplicatedState;
 import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.mvcc.KvStore;
+import dev.rollcall.storage.mvcc.ResponseSizeCheck;
 import dev.rollcall.storage.row.AlarmRow;
 import dev.rollcall.storage.row.StateMeta;
 import java.io.IOException;
@@ -95,7 +96,9 @@ class SavedSnapshotTest {
         try (DiskMember member = new DiskMember(target)) {
             KvStore kv = member.state.kv();
             assertEquals(List.of(1_101L, 1_101L), List.of(kv.revision(), kv.compactRevision()));
-            assertEquals(100, kv.range(all.build()).body().getCount());
+            assertEquals(
+                    100,
+                    kv.range(all.build(), ResponseSizeCheck.UNBOUNDED).body().getCount());
             assertThrows(EtcdException.class, () -> kv.feed().history(102, 1_101, 10));
             // Clients resume their watches at the compact revision.
             assertEquals(1, kv.feed().history(1_101, 1_101, 10).size());
@@ -103,7 +106,13 @@ class SavedSnapshotTest {
         }
         try (DiskMember member = new DiskMember(target)) {
             assertEquals(1_102, member.state.kv().revision());
-            assertEquals(101, member.state.kv().range(all.build()).body().getCount());
+            assertEquals(
+                    101,
+                    member.state
+                            .kv()
+                            .range(all.build(), ResponseSizeCheck.UNBOUNDED)
+                            .body()
+                            .getCount());
         }
     }
 

@@ -59,7 +59,7 @@ class SqliteLogTest {
         close();
         directory = DataDirectory.open(path);
         log = SqliteLog.open(directory, new MemberIdentity(7, 1));
-        RecoveredLog recovered = log.recover(applied);
+        RecoveredLog recovered = log.recover(LogFixtures.anyTerm(applied));
         start();
         return recovered;
     }
@@ -270,13 +270,13 @@ class SqliteLogTest {
     @Test
     void keepsPeerDirectoriesAndRemoval() {
         UUID other = UUID.randomUUID();
-        assertNull(log.boundDirectory(2));
+        assertNull(log.boundDirectories().get(2L));
         log.bind(2, other);
         assertFalse(log.isRemoved());
         log.markRemoved();
-        assertEquals(other, log.boundDirectory(2));
+        assertEquals(other, log.boundDirectories().get(2L));
         reopen(0);
-        assertEquals(other, log.boundDirectory(2));
+        assertEquals(other, log.boundDirectories().get(2L));
         assertTrue(log.isRemoved());
     }
 

@@ -28,7 +28,6 @@ import dev.rollcall.storage.apply.Command;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.apply.CommandResult;
 import dev.rollcall.storage.apply.ReplicatedState;
-import dev.rollcall.storage.apply.StateImage;
 import dev.rollcall.storage.apply.StateLimits;
 import dev.rollcall.storage.auth.AuthTable;
 import dev.rollcall.storage.auth.Principal;
@@ -113,7 +112,7 @@ public final class FakeMember
     public FakeMember(Vertx vertx, StateLimits limits, boolean cold, MemberRole role) {
         this.vertx = vertx;
         this.cold = cold;
-        state = ReplicatedState.recover(StateImage.empty(), file::get, limits);
+        state = ReplicatedState.recover(new EmptyStateImage(), file::get, limits);
         onApply(() -> {
             state.bootstrap(List.of(new MemberRow(
                     MEMBER, "one", role, List.of("http://127.0.0.1:2380"), List.of("http://127.0.0.1:2379"))));

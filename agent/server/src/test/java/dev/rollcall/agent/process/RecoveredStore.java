@@ -3,6 +3,7 @@ package dev.rollcall.agent.process;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.etcd.EmptyStateImage;
 import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.driver.RecoveredLog;
 import dev.rollcall.storage.apply.ReplicatedState;
@@ -55,7 +56,7 @@ final class RecoveredStore {
     static List<Entry> entries(Path data) {
         try (DataDirectory opened = DataDirectory.open(data);
                 SqliteLog log = SqliteLog.open(opened, null)) {
-            List<Entry> entries = log.recover(StateImage.empty().meta()).tail();
+            List<Entry> entries = log.recover(new EmptyStateImage().meta()).tail();
             assertEquals(1, entries.get(0).index());
             return entries;
         }
@@ -123,7 +124,7 @@ final class RecoveredStore {
     private void updateReference(SqliteLog log, RecoveredLog recovered) {
         ReplicatedState known = reference;
         if (known == null) {
-            known = ReplicatedState.recover(StateImage.empty(), row -> null, StateLimits.DEFAULTS);
+            known = ReplicatedState.recover(new EmptyStateImage(), row -> null, StateLimits.DEFAULTS);
             known.bootstrap(log.initialMembers());
             hashes.put(0L, known.stateHash());
             reference = known;
