@@ -117,7 +117,7 @@ final class AddressChecks {
         List<Finding> findings = new ArrayList<>();
         clients.forEach((url, reason) -> findings.add(new Finding(
                 member.label() + " does not respond to clients at " + url + ": " + reason,
-                adviceForClientUrl(report, url, reason))));
+                adviceForClientUrl(report, url))));
         if (connected != 1) {
             peers.forEach((url, reason) -> findings.add(new Finding(
                     member.label() + " does not accept members at " + url + ": " + reason,
@@ -142,14 +142,16 @@ final class AddressChecks {
         return findings;
     }
 
-    private static String adviceForClientUrl(ClusterReport report, String url, String reason) {
-        if (reason.startsWith("TLS")) {
-            return "give the certificates with --cacert, --cert and --key";
-        }
+    private static String adviceForClientUrl(ClusterReport report, String url) {
         PortState port = report.ports().get(url);
-        return port != null && port.open()
-                ? "its process hangs or is overloaded: save a thread dump with 'jcmd PID Thread.print', then restart it"
-                : "open the port in the firewall, or correct its --advertise-client-urls";
+        if (port == null || !port.open()) {
+            return "open the port in the firewall, or correct its --advertise-client-urls";
+        }
+        AgentReport agent = report.reports().get(Endpoint.parse(url));
+        AgentReport.Failure failure = agent == null ? null : agent.failure();
+        return failure != null && failure.cause() == AgentReport.Cause.TLS
+                ? "give the certificates with --cacert, --cert and --key"
+                : "its process hangs or is overloaded: save a thread dump with 'jcmd PID Thread.print', then restart it";
     }
 
     /** Returns the URLs that do not respond, with the reasons. Unusable ones are reported by {@link #addresses}. */
@@ -161,7 +163,7 @@ final class AddressChecks {
                 continue;
             }
             AgentReport agent = report.reports().get(Endpoint.parse(url));
-            String reason = !port.open() || agent == null ? port.failure() : agent.failure();
+            String reason = !port.open() || agent == null ? port.failure() : agent.failureReason();
             if (reason != null) {
                 failures.put(url, reason);
             }

@@ -17,6 +17,9 @@ public interface AgentApi {
         }
     }
 
-    /** @throws IOException if the agent does not respond; the message is the reason, for the user */
+    /**
+     * @throws IOException if the agent does not respond; the message is the reason, for the user, and the cause is the
+     *     error of the connection
+     */
     Response get(Endpoint endpoint, String path) throws IOException;
 }

@@ -77,20 +77,19 @@ final class AgentChecks {
 
     /** Describes an endpoint that does not respond, or at which another program does. */
     static Finding noAgent(String name, AgentReport report) {
-        String failure = report.failure();
+        AgentReport.Failure failure = report.failure();
         if (failure == null) {
             return new Finding(
                     name + " is not an agent of Rollcall"
                             + (report.version().isEmpty() ? "" : ", but " + report.version()),
                     "name agents with --endpoints");
         }
-        String action = "start the agent there, or name running agents with --endpoints";
-        if (failure.startsWith("TLS")) {
-            action = "give the certificates with --cacert, --cert and --key";
-        } else if (failure.equals(AgentReport.CLOSES)) {
-            action = "name the client port of an agent with --endpoints, not its peer port";
-        }
-        return new Finding(name + " does not respond: " + failure, action);
+        String action = switch (failure.cause()) {
+            case TLS -> "give the certificates with --cacert, --cert and --key";
+            case NOT_HTTP -> "name the client port of an agent with --endpoints, not its peer port";
+            case OTHER -> "start the agent there, or name running agents with --endpoints";
+        };
+        return new Finding(name + " does not respond: " + failure.reason(), action);
     }
 
     private static String adviceForUnready(String reason) {

@@ -13,18 +13,27 @@ import org.jspecify.annotations.Nullable;
  * @param clock null if unknown
  */
 record AgentReport(
-        @Nullable String failure,
+        @Nullable Failure failure,
         @Nullable String unready,
         String version,
         MetricSamples metrics,
         @Nullable ClockOffset clock) {
     static final String ETCD = "etcd ";
 
-    /** The failure of a port that does not speak HTTP. */
-    static final String CLOSES = "it closes the connection";
+    /** The causes of failures that need different advice. */
+    enum Cause {
+        /** The TLS handshake failed, or the agent refused the client's certificate. */
+        TLS,
+        /** The port does not speak HTTP. */
+        NOT_HTTP,
+        OTHER
+    }
 
-    static AgentReport unreachable(String reason) {
-        return new AgentReport(reason, null, "", MetricSamples.NONE, null);
+    /** @param reason for the user */
+    record Failure(Cause cause, String reason) {}
+
+    static AgentReport unreachable(Cause cause, String reason) {
+        return new AgentReport(new Failure(cause, reason), null, "", MetricSamples.NONE, null);
     }
 
     /** The URL of an agent, as members advertise it. */
@@ -34,6 +43,12 @@ record AgentReport(
 
     boolean responds() {
         return failure == null;
+    }
+
+    /** Why the agent does not respond, for the user; null if it does. */
+    @Nullable
+    String failureReason() {
+        return failure == null ? null : failure.reason();
     }
 
     boolean isRollcall() {

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.cli.doctor;
 
+import dev.rollcall.agent.cli.doctor.AgentReport.Cause;
 import dev.rollcall.agent.cli.doctor.AgentReport.ClockOffset;
 import dev.rollcall.agent.client.Endpoint;
 import io.vertx.core.json.DecodeException;
@@ -22,6 +23,7 @@ import java.util.concurrent.Executors;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /** Requests from agents what the checks need. The requests run in parallel, because some may time out. */
@@ -37,6 +39,7 @@ final class Collector {
             .thenComparing(List::size)
             .thenComparing(ListedMember::haveDetails);
 
+    /** Messages of the JDK for a connection that the server has closed. It has no exception class for that. */
     private static final Set<String> CLOSED =
             Set.of("Error writing to server", "Unexpected end of file from server", "Connection reset", "Broken pipe");
 
@@ -247,14 +250,17 @@ final class Collector {
                                 .certificate()
                         != null;
         if (tls) {
-            return AgentReport.unreachable("it uses TLS: write https://" + endpoint.authority());
+            return AgentReport.unreachable(Cause.OTHER, "it uses TLS: write https://" + endpoint.authority());
         }
         String reason = String.valueOf(failure.getMessage());
         if (!CLOSED.contains(reason)) {
-            return AgentReport.unreachable(reason);
+            return AgentReport.unreachable(
+                    failure.getCause() instanceof SSLException ? Cause.TLS : Cause.OTHER, reason);
         }
         // With TLS 1.3 a server refuses a missing client certificate after the handshake.
-        return AgentReport.unreachable(endpoint.tls() ? "TLS: the agent closed the connection" : AgentReport.CLOSES);
+        return endpoint.tls()
+                ? AgentReport.unreachable(Cause.TLS, "TLS: the agent closed the connection")
+                : AgentReport.unreachable(Cause.NOT_HTTP, "it closes the connection");
     }
 
     /**

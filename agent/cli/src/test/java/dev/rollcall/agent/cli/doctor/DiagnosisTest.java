@@ -11,6 +11,7 @@ import dev.rollcall.agent.tls.CertificateAuthority.Validity;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
@@ -21,6 +22,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -125,7 +127,7 @@ class DiagnosisTest {
                                     versions.getOrDefault(i, ""),
                                     MetricSamples.parse(page.toString()),
                                     clocks.get(i))
-                            : AgentReport.unreachable(failure));
+                            : AgentReport.unreachable(AgentReport.Cause.OTHER, failure));
         }
         List<ListedMember> list = ListedMember.parse(members.encode());
         Endpoint given = new Endpoint("10.0.0.1", 2379);
@@ -158,7 +160,7 @@ class DiagnosisTest {
         Map<Endpoint, AgentReport> reports = new LinkedHashMap<>();
         reports.put(given, report);
         reports.put(new Endpoint("10.0.0.1", 2379), report);
-        reports.put(dead, AgentReport.unreachable("cannot connect"));
+        reports.put(dead, AgentReport.unreachable(AgentReport.Cause.OTHER, "cannot connect"));
         ClusterReport cluster =
                 new ClusterReport(NOW, List.of(given), reports, Map.of(), List.of(), Map.of(), List.of(), List.of());
         assertEquals(List.of(given, dead), List.copyOf(cluster.distinctAgents()));
@@ -527,6 +529,20 @@ class DiagnosisTest {
                 onlyProblem("services"));
         services.get(1).put("endpoints", 2).put("suspects", 2);
         assertContains("orders lost most of its instances at once: 2 stay", onlyProblem("services"));
+    }
+
+    @Test
+    void adviceDependsOnCauseOfFailure() {
+        assertContains("give the certificates", whyNoAgent(new IOException("refused", new SSLException("refused"))));
+        assertContains("not its peer port", whyNoAgent(new IOException("Connection reset")));
+        assertContains("start the agent there", whyNoAgent(new IOException("TLS is only a word here")));
+    }
+
+    private static String whyNoAgent(IOException failure) {
+        AgentApi failing = (endpoint, path) -> {
+            throw failure;
+        };
+        return String.valueOf(Diagnosis.whyNoAgent(failing, NOWHERE, false));
     }
 
     @Test
