@@ -15,6 +15,8 @@ import dev.rollcall.agent.client.Upstream;
 import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.StatusRequest;
+import dev.rollcall.storage.api.StatusResponse;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -74,6 +76,11 @@ final class BlockingEtcdClient implements AutoCloseable {
     <T extends Message> Future<T> start(Endpoint endpoint, EtcdMethod method, Message request, Parser<T> parser) {
         return start(upstream.to(endpoint), method, request, parser)
                 .recover(failure -> explain(failure, List.of(endpoint)));
+    }
+
+    /** Requests the status of one endpoint. */
+    Future<StatusResponse> status(Endpoint endpoint) {
+        return start(endpoint, EtcdMethod.STATUS, StatusRequest.getDefaultInstance(), StatusResponse.parser());
     }
 
     /** Waits for a response. */

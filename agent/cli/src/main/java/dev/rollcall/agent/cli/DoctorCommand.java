@@ -51,7 +51,7 @@ final class DoctorCommand extends RemoteCommand {
     }
 
     private List<CheckOutcome> examine() {
-        AgentApi api = new AgentHttp(endpoints(), tls()).api(null);
+        AgentApi api = agentHttp().api(null);
         List<CheckOutcome> checks = checks(api);
         if (checks.stream().noneMatch(CheckOutcome::mayBeTransient)) {
             return checks;

@@ -79,7 +79,7 @@ final class HistoryCommand extends RemoteCommand {
 
     /** Reads as many pages as the limit needs, and returns them as one response. */
     private JsonObject read() {
-        AgentHttp http = new AgentHttp(endpoints(), tls());
+        AgentHttp http = agentHttp();
         JsonArray events = new JsonArray();
         String path = (service.isEmpty() ? "/v1/history?" : "/v1/services/" + encode(service) + "/history?")
                 + parameter("instance", instance)

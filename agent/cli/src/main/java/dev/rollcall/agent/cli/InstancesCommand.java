@@ -43,7 +43,7 @@ final class InstancesCommand extends RemoteCommand {
         if (service.isEmpty() && !filter.isGiven()) {
             throw usage("Missing required parameter: 'SERVICE'");
         }
-        AgentHttp http = new AgentHttp(endpoints(), tls());
+        AgentHttp http = agentHttp();
         String path = service.isEmpty()
                 ? "/v1/instances"
                 : "/v1/services/" + URLEncoder.encode(service, StandardCharsets.UTF_8) + "?all=true";

@@ -9,6 +9,7 @@ import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.PutResponse;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;
+import dev.rollcall.storage.api.ResponseHeader;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -60,15 +61,11 @@ final class KvCommand {
                     .setKeysOnly(keysOnly)
                     .setSerializable(serializable)
                     .build();
-            RangeResponse response;
-            try (BlockingEtcdClient calls = new BlockingEtcdClient(endpoints(), tls())) {
-                response = calls.call(EtcdMethod.RANGE, request, RangeResponse.parser());
-            }
+            RangeResponse response = send(EtcdMethod.RANGE, request, RangeResponse.parser());
             if (json()) {
                 JsonArray pairs = new JsonArray();
                 response.getKvsList().forEach(pair -> pairs.add(KeyValueJson.json(pair)));
-                out().println(new JsonObject()
-                        .put("revision", response.getHeader().getRevision())
+                out().println(revisionJson(response.getHeader())
                         .put("count", response.getCount())
                         .put("more", response.getMore())
                         .put("kvs", pairs)
@@ -114,17 +111,8 @@ final class KvCommand {
                     .setValue(given == null ? ByteString.readFrom(System.in) : ByteString.copyFromUtf8(given))
                     .setLease(leaseId())
                     .build();
-            try (BlockingEtcdClient calls = new BlockingEtcdClient(endpoints(), tls())) {
-                PutResponse response = calls.call(EtcdMethod.PUT, request, PutResponse.parser());
-                out().println(
-                                json()
-                                        ? new JsonObject()
-                                                .put(
-                                                        "revision",
-                                                        response.getHeader().getRevision())
-                                                .encode()
-                                        : "OK");
-            }
+            PutResponse response = send(EtcdMethod.PUT, request, PutResponse.parser());
+            printResult(revisionJson(response.getHeader()), "OK");
             return 0;
         }
 
@@ -155,20 +143,14 @@ final class KvCommand {
                     .setKey(range.first())
                     .setRangeEnd(range.end())
                     .build();
-            try (BlockingEtcdClient calls = new BlockingEtcdClient(endpoints(), tls())) {
-                DeleteRangeResponse response =
-                        calls.call(EtcdMethod.DELETE_RANGE, request, DeleteRangeResponse.parser());
-                out().println(
-                                json()
-                                        ? new JsonObject()
-                                                .put(
-                                                        "revision",
-                                                        response.getHeader().getRevision())
-                                                .put("deleted", response.getDeleted())
-                                                .encode()
-                                        : Long.toString(response.getDeleted()));
-            }
+            DeleteRangeResponse response = send(EtcdMethod.DELETE_RANGE, request, DeleteRangeResponse.parser());
+            JsonObject result = revisionJson(response.getHeader()).put("deleted", response.getDeleted());
+            printResult(result, Long.toString(response.getDeleted()));
             return 0;
         }
+    }
+
+    private static JsonObject revisionJson(ResponseHeader header) {
+        return new JsonObject().put("revision", header.getRevision());
     }
 }

@@ -43,7 +43,7 @@ final class KvWatchCommand extends RemoteCommand {
                         .setRangeEnd(range.end())
                         .setStartRevision(revision))
                 .build();
-        try (BlockingEtcdClient calls = new BlockingEtcdClient(endpoints(), tls())) {
+        try (BlockingEtcdClient calls = etcdClient()) {
             calls.open(EtcdMethod.WATCH, request, new Changes());
             done.future().toCompletionStage().toCompletableFuture().get();
         } catch (ExecutionException e) {

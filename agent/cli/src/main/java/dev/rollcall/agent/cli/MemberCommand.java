@@ -41,27 +41,25 @@ final class MemberCommand {
         @Parameters(index = "0", paramLabel = "MEMBER", description = MEMBER)
         private String member = "";
 
+        private final String outcome;
+
+        /** @param outcome as printed, e.g. "removed" */
+        ChangeCommand(String outcome) {
+            this.outcome = outcome;
+        }
+
         @Override
         public final Integer call() {
-            try (BlockingEtcdClient calls = new BlockingEtcdClient(endpoints(), tls())) {
+            try (BlockingEtcdClient calls = etcdClient()) {
                 long id = idOf(calls, member);
-                show(change(calls, id), id);
+                JsonArray members = MemberCommand.json(change(calls, id));
+                out().println(json() ? members.encode() : "member " + Long.toHexString(id) + " " + outcome);
             }
             return 0;
         }
 
         /** Makes the change and returns the new member list. */
         abstract List<Member> change(BlockingEtcdClient calls, long id);
-
-        /** The outcome as printed, e.g. "removed". */
-        abstract String outcome();
-
-        private void show(List<Member> members, long id) {
-            out().println(
-                            json()
-                                    ? MemberCommand.json(members).encode()
-                                    : "member " + Long.toHexString(id) + " " + outcome());
-        }
     }
 
     @Command(
@@ -94,7 +92,7 @@ final class MemberCommand {
                     .setIsLearner(learner)
                     .build();
             MemberAddResponse response;
-            try (BlockingEtcdClient calls = new BlockingEtcdClient(endpoints(), tls())) {
+            try (BlockingEtcdClient calls = etcdClient()) {
                 requireReachable(list(calls));
                 response = calls.call(EtcdMethod.MEMBER_ADD, request, MemberAddResponse.parser());
             }
@@ -154,17 +152,16 @@ final class MemberCommand {
             description = "Removes a member permanently. Its process exits.",
             footer = {"", "Example: rollcall member remove n3"})
     static final class Remove extends ChangeCommand {
+        Remove() {
+            super("removed");
+        }
+
         @Override
         List<Member> change(BlockingEtcdClient calls, long id) {
             MemberRemoveRequest request =
                     MemberRemoveRequest.newBuilder().setID(id).build();
             return calls.call(EtcdMethod.MEMBER_REMOVE, request, MemberRemoveResponse.parser())
                     .getMembersList();
-        }
-
-        @Override
-        String outcome() {
-            return "removed";
         }
     }
 
@@ -182,6 +179,10 @@ final class MemberCommand {
                 description = "new peer URLs")
         private List<String> peerUrls = List.of();
 
+        Update() {
+            super("updated");
+        }
+
         @Override
         List<Member> change(BlockingEtcdClient calls, long id) {
             MemberUpdateRequest request = MemberUpdateRequest.newBuilder()
@@ -191,11 +192,6 @@ final class MemberCommand {
             return calls.call(EtcdMethod.MEMBER_UPDATE, request, MemberUpdateResponse.parser())
                     .getMembersList();
         }
-
-        @Override
-        String outcome() {
-            return "updated";
-        }
     }
 
     @Command(
@@ -203,17 +199,16 @@ final class MemberCommand {
             description = "Promotes a learner that has caught up to a voter.",
             footer = {"", "Example: rollcall member promote n4"})
     static final class Promote extends ChangeCommand {
+        Promote() {
+            super("promoted");
+        }
+
         @Override
         List<Member> change(BlockingEtcdClient calls, long id) {
             MemberPromoteRequest request =
                     MemberPromoteRequest.newBuilder().setID(id).build();
             return calls.call(EtcdMethod.MEMBER_PROMOTE, request, MemberPromoteResponse.parser())
                     .getMembersList();
-        }
-
-        @Override
-        String outcome() {
-            return "promoted";
         }
     }
 
@@ -225,7 +220,7 @@ final class MemberCommand {
         @Override
         public Integer call() {
             List<Member> members;
-            try (BlockingEtcdClient calls = new BlockingEtcdClient(endpoints(), tls())) {
+            try (BlockingEtcdClient calls = etcdClient()) {
                 members = list(calls);
             }
             if (json()) {

@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
 final class MembersCommand extends RemoteCommand {
     @Override
     public Integer call() {
-        String body = new AgentHttp(endpoints(), tls()).get("/v1/members", AgentHttp.ARRAY);
+        String body = agentHttp().get("/v1/members", AgentHttp.ARRAY);
         if (json()) {
             out().println(body);
             return 0;

@@ -4,7 +4,6 @@ import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.storage.api.MoveLeaderRequest;
 import dev.rollcall.storage.api.MoveLeaderResponse;
-import dev.rollcall.storage.api.StatusRequest;
 import dev.rollcall.storage.api.StatusResponse;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
@@ -24,18 +23,14 @@ final class MoveLeaderCommand extends RemoteCommand {
 
     @Override
     public Integer call() {
-        try (BlockingEtcdClient calls = new BlockingEtcdClient(endpoints(), tls())) {
+        try (BlockingEtcdClient calls = etcdClient()) {
             long id = MemberCommand.idOf(calls, member);
             MoveLeaderRequest request =
                     MoveLeaderRequest.newBuilder().setTargetID(id).build();
             Endpoint leader = leader(calls, endpoints());
             BlockingEtcdClient.await(calls.start(leader, EtcdMethod.MOVE_LEADER, request, MoveLeaderResponse.parser()));
-            out().println(
-                            json()
-                                    ? new JsonObject()
-                                            .put("leader", Long.toHexString(id))
-                                            .encode()
-                                    : "member " + Long.toHexString(id) + " is now the leader");
+            String hexId = Long.toHexString(id);
+            printResult(new JsonObject().put("leader", hexId), "member " + hexId + " is now the leader");
         }
         return 0;
     }
@@ -43,8 +38,7 @@ final class MoveLeaderCommand extends RemoteCommand {
     private static Endpoint leader(BlockingEtcdClient calls, List<Endpoint> endpoints) {
         for (Endpoint endpoint : endpoints) {
             try {
-                StatusResponse status = BlockingEtcdClient.await(calls.start(
-                        endpoint, EtcdMethod.STATUS, StatusRequest.getDefaultInstance(), StatusResponse.parser()));
+                StatusResponse status = BlockingEtcdClient.await(calls.status(endpoint));
                 if (status.getLeader() != 0
                         && status.getLeader() == status.getHeader().getMemberId()) {
                     return endpoint;

@@ -1,8 +1,12 @@
 package dev.rollcall.agent.cli;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
+import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.tls.TlsCredentials;
+import io.vertx.core.json.JsonObject;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -54,12 +58,32 @@ public abstract class RemoteCommand implements Callable<Integer> {
         return tls.credentials();
     }
 
+    final AgentHttp agentHttp() {
+        return new AgentHttp(endpoints(), tls());
+    }
+
+    final BlockingEtcdClient etcdClient() {
+        return new BlockingEtcdClient(endpoints(), tls());
+    }
+
+    /** Sends one request of the etcd API, on a connection of its own. */
+    final <T extends Message> T send(EtcdMethod method, Message request, Parser<T> parser) {
+        try (BlockingEtcdClient calls = etcdClient()) {
+            return calls.call(method, request, parser);
+        }
+    }
+
     protected final boolean json() {
         return format == Format.json;
     }
 
     protected final PrintWriter out() {
         return spec.commandLine().getOut();
+    }
+
+    /** Prints the result of a command in the selected format. */
+    final void printResult(JsonObject asJson, String asText) {
+        out().println(json() ? asJson.encode() : asText);
     }
 
     /** Prints a key or value, which need not be valid text. */

@@ -23,7 +23,7 @@ final class ServicesCommand extends RemoteCommand {
 
     @Override
     public Integer call() {
-        AgentHttp.Lookup lookup = new AgentHttp(endpoints(), tls()).lookup(filter.addTo("/v1/services"), "services");
+        AgentHttp.Lookup lookup = agentHttp().lookup(filter.addTo("/v1/services"), "services");
         String body = lookup.body();
         JsonObject list = new JsonObject(body);
         lookup.warnIfUnreliable(list, err());
@@ -88,7 +88,7 @@ final class ServicesCommand extends RemoteCommand {
                 throw usage("confirm takes no --filter: it removes all suspects of the service");
             }
             String path = "/v1/services/" + URLEncoder.encode(service, StandardCharsets.UTF_8) + "/confirm";
-            String body = new AgentHttp(endpoints(), tls()).post(path, "", "removed", TIMEOUT);
+            String body = agentHttp().post(path, "", "removed", TIMEOUT);
             out().println(
                             json()
                                     ? body

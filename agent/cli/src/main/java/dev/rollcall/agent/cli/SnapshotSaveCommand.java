@@ -47,20 +47,15 @@ final class SnapshotSaveCommand extends RemoteCommand {
     public Integer call() {
         Path part = file.resolveSibling(file.getFileName() + ".part");
         try (FileChannel out = create(part);
-                BlockingEtcdClient calls = new BlockingEtcdClient(endpoints(), tls())) {
+                BlockingEtcdClient calls = etcdClient()) {
             calls.open(EtcdMethod.SNAPSHOT, SnapshotRequest.getDefaultInstance(), new Chunks(out));
             done.future().toCompletionStage().toCompletableFuture().get();
             out.force(true);
             verify(part);
             Files.move(part, file, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
             long size = Files.size(file) - HASH_BYTES;
-            out().println(
-                            json()
-                                    ? new JsonObject()
-                                            .put("file", file.toString())
-                                            .put("sizeBytes", size)
-                                            .encode()
-                                    : "saved " + size + " bytes as " + file);
+            JsonObject result = new JsonObject().put("file", file.toString()).put("sizeBytes", size);
+            printResult(result, "saved " + size + " bytes as " + file);
             return 0;
         } catch (ExecutionException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();

@@ -1,10 +1,8 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.cli.doctor.AgentApi;
 import dev.rollcall.agent.cli.doctor.Builds;
 import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.storage.api.StatusRequest;
 import dev.rollcall.storage.api.StatusResponse;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
@@ -23,17 +21,11 @@ final class StatusCommand extends RemoteCommand {
     public Integer call() {
         JsonArray rows = new JsonArray();
         boolean healthy = true;
-        AgentApi http = new AgentHttp(endpoints(), tls()).api(null);
-        try (BlockingEtcdClient calls = new BlockingEtcdClient(endpoints(), tls())) {
+        AgentApi http = agentHttp().api(null);
+        try (BlockingEtcdClient calls = etcdClient()) {
             Map<Endpoint, Future<StatusResponse>> responses = new LinkedHashMap<>();
             for (Endpoint endpoint : endpoints()) {
-                responses.put(
-                        endpoint,
-                        calls.start(
-                                endpoint,
-                                EtcdMethod.STATUS,
-                                StatusRequest.getDefaultInstance(),
-                                StatusResponse.parser()));
+                responses.put(endpoint, calls.status(endpoint));
             }
             for (Map.Entry<Endpoint, Future<StatusResponse>> response : responses.entrySet()) {
                 JsonObject row =

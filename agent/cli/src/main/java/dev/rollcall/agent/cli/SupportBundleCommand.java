@@ -74,7 +74,7 @@ final class SupportBundleCommand extends RemoteCommand {
 
     @Override
     public Integer call() {
-        AgentApi api = new AgentHttp(endpoints(), tls()).api(user == null ? null : logIn(user));
+        AgentApi api = agentHttp().api(user == null ? null : logIn(user));
         Diagnosis diagnosis;
         try (FileChannel out = FileChannel.open(
                         file,
@@ -157,7 +157,7 @@ final class SupportBundleCommand extends RemoteCommand {
                 .setName(parts[0])
                 .setPassword(parts[1])
                 .build();
-        try (BlockingEtcdClient calls = new BlockingEtcdClient(endpoints(), tls())) {
+        try (BlockingEtcdClient calls = etcdClient()) {
             return calls.call(EtcdMethod.AUTHENTICATE, request, AuthenticateResponse.parser())
                     .getToken();
         }
