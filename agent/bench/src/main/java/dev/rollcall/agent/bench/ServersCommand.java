@@ -4,7 +4,6 @@ import dev.rollcall.agent.bench.compare.Directories;
 import dev.rollcall.agent.bench.compare.Interruption;
 import dev.rollcall.agent.cli.CommandException;
 import java.io.PrintWriter;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -69,11 +68,7 @@ abstract class ServersCommand implements Callable<Integer> {
 
     /** Searches the directory of this program's jar and those above. */
     private static Path findLauncher() {
-        Path directory = Path.of(URI.create(ServersCommand.class
-                .getProtectionDomain()
-                .getCodeSource()
-                .getLocation()
-                .toString()));
+        Path directory = Directories.ownJar();
         for (int level = 0; level < MAX_LEVELS && directory.getParent() != null; level++) {
             directory = directory.getParent();
             Path script = directory.resolve("rollcall");

@@ -1,16 +1,11 @@
 package dev.rollcall.agent.bench.compare;
 
-import dev.rollcall.agent.bench.load.Calls;
-import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.channel.GrpcClient;
 import dev.rollcall.agent.cli.CommandException;
-import dev.rollcall.storage.api.PutResponse;
-import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
-import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -132,15 +127,9 @@ public final class AgentsBenchmark implements AutoCloseable {
             throws IOException, InterruptedException {
         double[] ms = new double[count];
         for (int i = 0; i < count; i++) {
-            String change = Integer.toString(first + i);
+            int change = first + i;
             long startNanos = System.nanoTime();
-            JsonObject meta = new JsonObject().put("change", change);
-            Calls.call(
-                    writer,
-                    EtcdMethod.PUT,
-                    InstanceRecords.put("changed", "changed-1", "10.0.0.1", "", List.of(), meta)
-                            .build(),
-                    PutResponse.parser());
+            InstanceRecords.change(writer, "changed", change);
             ms[i] = (await(reports, "changed " + change + " ") - startNanos) / NANOS_PER_MS;
             TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
         }
@@ -165,15 +154,6 @@ public final class AgentsBenchmark implements AutoCloseable {
 
     /** The build puts it beside the jar of this class. */
     private static Path fleetJar() {
-        try {
-            return Path.of(AgentsBenchmark.class
-                            .getProtectionDomain()
-                            .getCodeSource()
-                            .getLocation()
-                            .toURI())
-                    .resolveSibling("rollcall-fleet.jar");
-        } catch (URISyntaxException e) {
-            throw new IllegalStateException(e);
-        }
+        return Directories.ownJar().resolveSibling("rollcall-fleet.jar");
     }
 }

@@ -116,7 +116,7 @@ public final class CatalogBenchmark implements AutoCloseable {
         return InstanceRecords.put(
                         service,
                         service + "-i" + index,
-                        "10." + (number >> 16) + "." + (number >> 8 & 0xFF) + "." + (number & 0xFF),
+                        InstanceRecords.address(number),
                         "eu-" + number % ZONES,
                         List.of("http", "c" + number % COLOURS),
                         meta)

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.bench.compare;
 
+import dev.rollcall.agent.bench.load.LoadOptions;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -7,7 +8,7 @@ import picocli.CommandLine.Option;
 
 /** Options of {@code rollcall bench compare}. */
 public final class CompareOptions {
-    static final int KEY_BYTES = 8;
+    private static final int KEY_BYTES = 8;
     static final int VALUE_BYTES = 256;
 
     @Option(names = "--etcd", required = true, paramLabel = "PATH", description = "an etcd binary, 3.4 or later")
@@ -74,6 +75,11 @@ public final class CompareOptions {
         RowNames() {
             super(Comparison.rowNames());
         }
+    }
+
+    /** A load with the sizes of keys and values that all rows use, and without a fixed rate. */
+    static LoadOptions load(int clients, long total, long keySpace, long seed) {
+        return new LoadOptions(clients, total, KEY_BYTES, VALUE_BYTES, keySpace, 0, seed);
     }
 
     /** Whether a row is selected and can be measured with this cluster size: some need members beside the leader. */

@@ -3,12 +3,14 @@ package dev.rollcall.agent.bench.compare;
 import dev.rollcall.agent.cli.CommandException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** Temporary directories for the data and logs of servers. */
+/** Temporary directories for the data and logs of servers, and the location of this program. */
 public final class Directories {
     private Directories() {}
 
@@ -33,5 +35,11 @@ public final class Directories {
         } catch (IOException | UncheckedIOException e) {
             throw new CommandException("cannot delete " + directory + ": " + e.getMessage());
         }
+    }
+
+    /** The jar that holds the benchmarks. */
+    public static Path ownJar() {
+        URL jar = Directories.class.getProtectionDomain().getCodeSource().getLocation();
+        return Path.of(URI.create(jar.toString()));
     }
 }

@@ -37,7 +37,7 @@ public final class DnsBenchmark {
     /** @param cpuUs processor time of the server per response */
     private record Round(double perSecond, double p50Ms, double p99Ms, double cpuUs) {}
 
-    private record Server(String name, ServerProcess process, InetSocketAddress address) {}
+    private record Server(String name, ServerProcess process, int port) {}
 
     /** @param seconds duration of a round */
     public DnsBenchmark(Path directory, Path launcher, Path unbound, int rounds, double seconds) {
@@ -61,12 +61,7 @@ public final class DnsBenchmark {
             rollcall.start();
             unbound.start();
             List<Server> servers = List.of(
-                    new Server(
-                            "Rollcall",
-                            rollcall,
-                            new InetSocketAddress(InetAddress.getLoopbackAddress(), ports.get(2))),
-                    new Server(
-                            "unbound", unbound, new InetSocketAddress(InetAddress.getLoopbackAddress(), ports.get(3))));
+                    new Server("Rollcall", rollcall, ports.get(2)), new Server("unbound", unbound, ports.get(3)));
             awaitEndpoints(rollcall, ports.get(0));
             StringBuilder table = new StringBuilder("""
                 | queries in flight | type | | Rollcall | unbound |
@@ -115,7 +110,8 @@ public final class DnsBenchmark {
 
     private static Round measure(Server server, DnsRecordType type, int inFlight, double seconds)
             throws InterruptedException {
-        try (DnsLoad load = new DnsLoad(server.address(), NAME, type, inFlight)) {
+        InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port());
+        try (DnsLoad load = new DnsLoad(address, NAME, type, inFlight)) {
             double before = ProcFiles.cpuUs(server.process().pid());
             DnsLoad.Result result = load.run(seconds);
             double cpuUs = ProcFiles.cpuUs(server.process().pid()) - before;
@@ -133,13 +129,9 @@ public final class DnsBenchmark {
         StringBuilder services = new StringBuilder("services:\n");
         for (int i = 1; i <= ENDPOINTS; i++) {
             // The health check connects to the agent's client port, so that it passes.
-            services.append("  - {name: orders, id: o")
-                    .append(i)
-                    .append(", address: 127.0.0.")
-                    .append(i);
-            services.append(", port: 80, checks: [{tcp: '127.0.0.1:")
-                    .append(ports.get(0))
-                    .append("'}]}\n");
+            services.append(
+                    "  - {name: orders, id: o%1$s, address: 127.0.0.%1$s, port: 80, checks: [{tcp: '127.0.0.1:%2$s'}]}\n"
+                            .formatted(i, ports.get(0)));
         }
         Path file = Files.writeString(directory.resolve("services.yaml"), services);
         return List.of(
@@ -155,15 +147,11 @@ public final class DnsBenchmark {
     private List<String> unbound(int port) throws IOException {
         StringBuilder data = new StringBuilder();
         for (int i = 1; i <= ENDPOINTS; i++) {
-            data.append("  local-data: \"")
-                    .append(NAME)
-                    .append(" 0 IN A 127.0.0.")
-                    .append(i)
-                    .append("\"\n");
-            data.append("  local-data: \"").append(NAME).append(" 0 IN SRV 0 100 80 o");
-            data.append(i).append('.').append(NAME).append("\"\n");
-            data.append("  local-data: \"o").append(i).append('.').append(NAME);
-            data.append(" 0 IN A 127.0.0.").append(i).append("\"\n");
+            data.append("""
+                  local-data: "%1$s 0 IN A 127.0.0.%2$s"
+                  local-data: "%1$s 0 IN SRV 0 100 80 o%2$s.%1$s"
+                  local-data: "o%2$s.%1$s 0 IN A 127.0.0.%2$s"
+                """.formatted(NAME, i));
         }
         Path file = Files.writeString(directory.resolve("unbound.conf"), """
             server:

@@ -1,7 +1,11 @@
 package dev.rollcall.agent.bench.compare;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.agent.bench.load.Calls;
+import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.storage.api.PutRequest;
+import dev.rollcall.storage.api.PutResponse;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
@@ -32,5 +36,17 @@ final class InstanceRecords {
         return PutRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8(key(service, id)))
                 .setValue(ByteString.copyFromUtf8(record.encode()));
+    }
+
+    /** Writes a change to the only instance of a service, and waits for the response. */
+    static void change(GrpcChannel writer, String service, int change) throws InterruptedException {
+        JsonObject meta = new JsonObject().put("change", Integer.toString(change));
+        PutRequest.Builder put = put(service, service + "-1", "10.0.0.1", "", List.of(), meta);
+        Calls.call(writer, EtcdMethod.PUT, put.build(), PutResponse.parser());
+    }
+
+    /** A different address for each number. */
+    static String address(int number) {
+        return "10." + (number >> 16) + "." + (number >> 8 & 0xFF) + "." + (number & 0xFF);
     }
 }

@@ -37,14 +37,8 @@ final class LeaseExpiryBenchmark implements Benchmark {
 
     @Override
     public void run() throws InterruptedException {
-        LoadOptions options = new LoadOptions(
-                CONNECTIONS,
-                context.options().leases,
-                CompareOptions.KEY_BYTES,
-                CompareOptions.VALUE_BYTES,
-                KEY_SPACE,
-                PUTS_PER_S,
-                1);
+        LoadOptions options = CompareOptions.load(CONNECTIONS, context.options().leases, KEY_SPACE, 1)
+                .withRate(PUTS_PER_S);
         context.onNewClusters(nodes, nodes, cluster -> {
             cluster.start();
             try (ConnectionPool connections =

@@ -136,8 +136,7 @@ final class LoadBenchmark implements Benchmark {
     }
 
     private void putKeys(Cluster cluster, long keys) throws InterruptedException {
-        LoadOptions options =
-                new LoadOptions(PUT_CLIENTS, keys, CompareOptions.KEY_BYTES, CompareOptions.VALUE_BYTES, keys, 0, 0);
+        LoadOptions options = CompareOptions.load(PUT_CLIENTS, keys, keys, 0);
         String failure = "";
         // A member that has just started may lag behind the others and reject requests.
         for (int i = 0; i < MAX_PUT_ATTEMPTS && failure != null; i++) {

@@ -75,13 +75,7 @@ record LoadCase(String name, String what, Load load, int clients, int connection
 
     /** The size of a round. Both products get the same keys in a round. */
     LoadOptions options(double scale, long keySpace, int round) {
-        return new LoadOptions(
-                clients,
-                Math.max(isWatch() ? 1 : clients, Math.round(total * scale)),
-                CompareOptions.KEY_BYTES,
-                CompareOptions.VALUE_BYTES,
-                keySpace,
-                0,
-                round);
+        long operations = Math.max(isWatch() ? 1 : clients, Math.round(total * scale));
+        return CompareOptions.load(clients, operations, keySpace, round);
     }
 }

@@ -71,8 +71,7 @@ final class RestartBenchmark implements Benchmark {
 
     private void putKeys(Cluster cluster) throws InterruptedException {
         int keys = context.options().keys;
-        LoadOptions options =
-                new LoadOptions(CLIENTS, keys, CompareOptions.KEY_BYTES, CompareOptions.VALUE_BYTES, keys, 0, 0);
+        LoadOptions options = CompareOptions.load(CLIENTS, keys, keys, 0);
         try (ConnectionPool connections = ConnectionPool.connect(context.client(), cluster.endpoints(), CONNECTIONS);
                 Load.Prepared puts = UnaryLoad.allKeys().prepare(connections, options)) {
             LoadResult result = puts.run(context.progress("keys"));

@@ -48,7 +48,7 @@ public final class SubscriberBenchmark implements AutoCloseable {
     public String run(int instances, int subscribers, int changes) throws InterruptedException {
         agent.start();
         GrpcChannel writer = agent.connect(0);
-        put(writer, WATCHED, 0);
+        InstanceRecords.change(writer, WATCHED, 0);
         double emptyHeap = liveHeapBytes();
         log.accept("registering " + instances + " instances");
         var unused = Calls.all(instances, i -> Calls.start(writer, EtcdMethod.PUT, instance(i), PutResponse.parser()));
@@ -72,7 +72,7 @@ public final class SubscriberBenchmark implements AutoCloseable {
         try {
             double cpuUs = agent.cpuUs();
             for (int i = 0; i < changes; i++) {
-                put(writer, "other", i + 1);
+                InstanceRecords.change(writer, "other", i + 1);
                 TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
             }
             rows.append(String.format(
@@ -106,7 +106,7 @@ public final class SubscriberBenchmark implements AutoCloseable {
         for (int i = 0; i < changes; i++) {
             all.expect(++change);
             long startNanos = System.nanoTime();
-            put(writer, WATCHED, change);
+            InstanceRecords.change(writer, WATCHED, change);
             ms[i] = (all.awaitLast() - startNanos) / NANOS_PER_MS;
             TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
         }
@@ -115,22 +115,12 @@ public final class SubscriberBenchmark implements AutoCloseable {
         return new Result(ms, usedUs / changes);
     }
 
-    private static void put(GrpcChannel writer, String service, int change) throws InterruptedException {
-        JsonObject meta = new JsonObject().put("change", Integer.toString(change));
-        Calls.call(
-                writer,
-                EtcdMethod.PUT,
-                InstanceRecords.put(service, service + "-1", "10.0.0.1", "", List.of(), meta)
-                        .build(),
-                PutResponse.parser());
-    }
-
     private static PutRequest instance(int number) {
         String service = "s" + number / INSTANCES_PER_SERVICE;
         return InstanceRecords.put(
                         service,
                         service + "-i" + number % INSTANCES_PER_SERVICE,
-                        "10." + (number >> 16) + "." + (number >> 8 & 0xFF) + "." + (number & 0xFF),
+                        InstanceRecords.address(number),
                         "eu-" + number % 4,
                         List.of("http"),
                         new JsonObject().put("version", "1"))

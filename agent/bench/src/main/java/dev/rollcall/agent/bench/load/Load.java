@@ -12,6 +12,6 @@ public interface Load {
 
         /** Removes leases and watches. Keys stay, as the next load may read them. */
         @Override
-        void close();
+        default void close() {}
     }
 }

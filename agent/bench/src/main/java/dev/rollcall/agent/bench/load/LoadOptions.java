@@ -36,10 +36,6 @@ public record LoadOptions(
         return new LoadOptions(clients, total, keySizeBytes, valueSizeBytes, keySpace, other, seed);
     }
 
-    public LoadOptions withSeed(long other) {
-        return new LoadOptions(clients, total, keySizeBytes, valueSizeBytes, keySpace, ratePerSecond, other);
-    }
-
     /** The first option that is out of range, with the range; null if all are valid. */
     public @Nullable String error(int connections, int threads) {
         boolean validRate = ratePerSecond >= 0 && ratePerSecond <= MAX_RATE;

@@ -40,18 +40,10 @@ public final class UnaryLoad implements Load {
 
     @Override
     public Prepared prepare(ConnectionPool connections, LoadOptions options) {
-        return new Prepared() {
-            @Override
-            public LoadResult run(ProgressListener progress) throws InterruptedException {
-                LoadRun run = start(connections, options, options.total());
-                run.await(progress);
-                return run.result();
-            }
-
-            @Override
-            public void close() {
-                // It has created keys only.
-            }
+        return progress -> {
+            LoadRun run = start(connections, options, options.total());
+            run.await(progress);
+            return run.result();
         };
     }
 

@@ -47,7 +47,7 @@ class LoadTest {
         List<String> first = keys(one);
         assertEquals(first, keys(two));
         assertNotEquals(first, keys(otherClient));
-        assertNotEquals(first, keys(KeyedRequests.ranges(OPTIONS.withSeed(8), 3, true)));
+        assertNotEquals(first, keys(KeyedRequests.ranges(new LoadOptions(1, 100, 8, 256, 1_000, 0, 8), 3, true)));
     }
 
     private static List<String> keys(RequestGenerator requests) {
