@@ -46,27 +46,12 @@ final class DemoProcesses {
 
     /** Starts {@code rollcall} with these arguments. */
     ChildProcess rollcall(String name, List<String> arguments) {
-        List<String> command = new ArrayList<>();
-        command.add(JAVA);
-        command.addAll(SMALL_JVM);
-        command.add(temporaryFiles());
-        command.add("-jar");
-        command.add(rollcallJar.toString());
-        command.addAll(arguments);
-        return start(name, command);
+        return start(name, List.of("-jar", rollcallJar.toString()), arguments);
     }
 
     /** Starts a main class of this module as a separate process. */
     ChildProcess example(String name, Class<?> main, List<String> arguments) {
-        List<String> command = new ArrayList<>();
-        command.add(JAVA);
-        command.addAll(SMALL_JVM);
-        command.add(temporaryFiles());
-        command.add("-cp");
-        command.add(absoluteClassPath());
-        command.add(main.getName());
-        command.addAll(arguments);
-        return start(name, command);
+        return start(name, List.of("-cp", absoluteClassPath(), main.getName()), arguments);
     }
 
     /** Kills all processes. */
@@ -97,18 +82,19 @@ final class DemoProcesses {
         });
     }
 
-    private synchronized ChildProcess start(String name, List<String> command) {
+    private synchronized ChildProcess start(String name, List<String> program, List<String> arguments) {
         if (stopped) {
             throw new StepRunner.DemoFailedException("cannot start " + name + ": the demo is shutting down");
         }
+        List<String> command = new ArrayList<>(List.of(JAVA));
+        command.addAll(SMALL_JVM);
+        // Temporary files go into the demo directory, because a killed process does not delete them.
+        command.add("-Djava.io.tmpdir=" + directory);
+        command.addAll(program);
+        command.addAll(arguments);
         ChildProcess child = ChildProcess.start(name, command, directory.resolve(name + ".log"));
         started.add(child);
         return child;
-    }
-
-    /** Puts temporary files into the demo directory, because a killed process does not delete them. */
-    private String temporaryFiles() {
-        return "-Djava.io.tmpdir=" + directory;
     }
 
     private static String absoluteClassPath() {
