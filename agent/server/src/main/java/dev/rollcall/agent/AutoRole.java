@@ -93,10 +93,6 @@ final class AutoRole implements AgentRole {
     private volatile @Nullable String hostAddress;
     private volatile Consumer<@Nullable String> addressListener = address -> {};
 
-    AutoRole(Vertx vertx, AgentConfig config, Metrics metrics) {
-        this(vertx, config, metrics, false);
-    }
-
     /** @param configuredVoter whether the agent has the flags of a voter, and this role because it has lost its data */
     AutoRole(Vertx vertx, AgentConfig config, Metrics metrics, boolean configuredVoter) {
         this.vertx = vertx;

@@ -276,18 +276,21 @@ final class VoterRole implements AgentRole {
 
     private static EtcdLimits limits(AgentConfig.Limits limits) {
         EtcdLimits defaults = EtcdLimits.DEFAULT;
-        return defaults.toBuilder()
-                .maxTxnOps(limits.maxTxnOps())
-                .maxRequestBytes(limits.maxRequestBytes())
-                .requestTimeoutMs(limits.requestTimeout().toMillis())
-                .readResponseBytes(HEAP.readResponseBytes())
-                .streamBytes(HEAP.streamBytes())
-                .watch(new EtcdLimits.Watch(
+        return new EtcdLimits(
+                limits.maxTxnOps(),
+                limits.maxRequestBytes(),
+                limits.requestTimeout().toMillis(),
+                defaults.applyBacklogEntries(),
+                defaults.pendingReads(),
+                HEAP.readResponseBytes(),
+                defaults.pendingResponses(),
+                HEAP.streamBytes(),
+                defaults.leaderlessMs(),
+                new EtcdLimits.Watch(
                         limits.watchProgressNotifyInterval().toMillis(),
                         limits.maxRequestBytes() + (512 << 10),
                         defaults.watch().stepRevisions(),
-                        defaults.watch().watchersPerStream()))
-                .build();
+                        defaults.watch().watchersPerStream()));
     }
 
     private static StoreViews views(ReplicatedState state) {

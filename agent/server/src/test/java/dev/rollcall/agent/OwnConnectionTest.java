@@ -83,7 +83,7 @@ class OwnConnectionTest {
         AgentConfig config =
                 ConfigLoader.load(new String[] {"--role=" + name, join, "--data-dir=" + directory}, Map.of());
         AgentRole role = name.equals("auto")
-                ? new AutoRole(server.vertx(), config, new Metrics())
+                ? new AutoRole(server.vertx(), config, new Metrics(), false)
                 : new ClientRole(server.vertx(), config);
         server.closeLater(() -> {
             role.stop();

@@ -12,9 +12,9 @@ import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.etcd.FakeMember;
+import dev.rollcall.agent.etcd.LimitsBuilder;
 import dev.rollcall.agent.etcd.MemberBackendFixture;
 import dev.rollcall.agent.etcd.TestSink;
-import dev.rollcall.agent.etcd.common.EtcdLimits;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.registry.fixture.Await;
@@ -54,7 +54,7 @@ class LockAndElectionTest {
     private static final int UNKNOWN = 2;
 
     private final MemberBackendFixture local = new MemberBackendFixture(
-            EtcdLimits.DEFAULT.toBuilder().leaderlessMs(50).build(),
+            new LimitsBuilder().leaderlessMs(50).build(),
             StateLimits.DEFAULTS,
             false,
             MemberRole.VOTER,

@@ -13,6 +13,7 @@ import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.etcd.FakeMember;
+import dev.rollcall.agent.etcd.LimitsBuilder;
 import dev.rollcall.agent.etcd.MemberBackendFixture;
 import dev.rollcall.agent.etcd.TestSink;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
@@ -39,7 +40,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class LeaseServiceTest {
-    private static final EtcdLimits LIMITS = EtcdLimits.DEFAULT.toBuilder()
+    private static final EtcdLimits LIMITS = new LimitsBuilder()
             .pendingReads(100)
             .readResponseBytes(1 << 20)
             .pendingResponses(3)

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
+import dev.rollcall.agent.etcd.LimitsBuilder;
 import dev.rollcall.agent.etcd.MemberBackendFixture;
 import dev.rollcall.agent.etcd.TestSink;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
@@ -37,12 +38,12 @@ import org.junit.jupiter.api.Test;
 /** Delivery of events to synced and unsynced watchers, and the transitions between the two. */
 class WatchHubTest {
     /** Small steps and a small ring, so that few revisions cover all paths. */
-    private static final EtcdLimits LIMITS = EtcdLimits.DEFAULT.toBuilder()
+    private static final EtcdLimits LIMITS = new LimitsBuilder()
             .watch(new EtcdLimits.Watch(600_000, 1 << 20, 5, 10_000))
             .build();
 
     /** Responses of up to 8 MiB and large steps, so that only the size ends a step. */
-    private static final EtcdLimits LARGE_VALUES = EtcdLimits.DEFAULT.toBuilder()
+    private static final EtcdLimits LARGE_VALUES = new LimitsBuilder()
             .maxRequestBytes(1 << 21)
             .pendingReads(100)
             .readResponseBytes(16 << 20)

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
+import dev.rollcall.agent.etcd.LimitsBuilder;
 import dev.rollcall.agent.etcd.MemberBackendFixture;
 import dev.rollcall.agent.etcd.TestSink;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
@@ -77,7 +78,7 @@ class WatchModelTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
     void deliversMatchingEventsOnceAndInOrder(long seed) throws InterruptedException {
-        EtcdLimits limits = EtcdLimits.DEFAULT.toBuilder()
+        EtcdLimits limits = new LimitsBuilder()
                 .watch(new EtcdLimits.Watch(600_000, 300, 7, 100))
                 .build();
         try (MemberBackendFixture local =

@@ -12,6 +12,7 @@ import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.etcd.FakeMember;
+import dev.rollcall.agent.etcd.LimitsBuilder;
 import dev.rollcall.agent.etcd.MemberBackendFixture;
 import dev.rollcall.agent.etcd.TestSink;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
@@ -40,7 +41,7 @@ import org.junit.jupiter.api.Test;
 /** Requests and responses on a Watch stream. */
 class WatchStreamTest {
     private static final int PAGE_BYTES = 1_000;
-    private static final EtcdLimits LIMITS = EtcdLimits.DEFAULT.toBuilder()
+    private static final EtcdLimits LIMITS = new LimitsBuilder()
             .maxRequestBytes(1 << 20)
             .pendingReads(100)
             .readResponseBytes(1 << 20)

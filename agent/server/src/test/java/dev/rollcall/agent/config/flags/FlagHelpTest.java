@@ -15,9 +15,9 @@ class FlagHelpTest {
     void flagsPageIsUpToDate() throws IOException {
         Path page = Path.of("..", "..", "docs", "flags.md");
         if (Boolean.getBoolean("flags.write")) {
-            Files.writeString(page, FlagHelp.markdown());
+            Files.writeString(page, FlagsPage.markdown());
         }
-        assertEquals(FlagHelp.markdown(), Files.readString(page));
+        assertEquals(FlagsPage.markdown(), Files.readString(page));
     }
 
     @Test
