@@ -27,15 +27,9 @@ import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.api.AlarmType;
-import dev.rollcall.storage.apply.AlarmTable;
 import dev.rollcall.storage.apply.CommandKind;
-import dev.rollcall.storage.apply.ReplicatedState;
-import dev.rollcall.storage.auth.AuthTable;
-import dev.rollcall.storage.lease.LeaseTable;
 import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;
-import dev.rollcall.storage.member.MemberTable;
-import dev.rollcall.storage.mvcc.KvStore;
 import dev.rollcall.storage.sqlite.SnapshotCounts;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -85,7 +79,7 @@ final class VoterRole implements AgentRole {
         this.backend = new MemberBackend(
                 vertx,
                 new MemberComponents(
-                        views(member.state()),
+                        StoreViews.of(member.state()),
                         member.proposer(),
                         member.readIndex(),
                         member.leaseClock(),
@@ -291,35 +285,6 @@ final class VoterRole implements AgentRole {
                         limits.maxRequestBytes() + (512 << 10),
                         defaults.watch().stepRevisions(),
                         defaults.watch().watchersPerStream()));
-    }
-
-    private static StoreViews views(ReplicatedState state) {
-        return new StoreViews() {
-            @Override
-            public KvStore kv() {
-                return state.kv();
-            }
-
-            @Override
-            public LeaseTable leases() {
-                return state.leases();
-            }
-
-            @Override
-            public MemberTable members() {
-                return state.members();
-            }
-
-            @Override
-            public AlarmTable alarms() {
-                return state.alarms();
-            }
-
-            @Override
-            public AuthTable auth() {
-                return state.auth();
-            }
-        };
     }
 
     @Override

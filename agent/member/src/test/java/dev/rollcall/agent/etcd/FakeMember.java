@@ -68,8 +68,7 @@ import org.jspecify.annotations.Nullable;
  * applies every proposal at once.
  */
 public final class FakeMember
-        implements StoreViews,
-                Proposer,
+        implements Proposer,
                 ReadIndex,
                 LeaseClock,
                 RevisionNotifier,
@@ -143,7 +142,7 @@ public final class FakeMember
     }
 
     public MemberComponents parts() {
-        return new MemberComponents(this, this, this, this, this, this, this, this, this);
+        return new MemberComponents(StoreViews.of(state), this, this, this, this, this, this, this, this);
     }
 
     /** Runs the task on the apply thread and waits for the result. */
@@ -354,27 +353,22 @@ public final class FakeMember
         return () -> listeners.remove(listener);
     }
 
-    @Override
     public KvStore kv() {
         return state.kv();
     }
 
-    @Override
     public LeaseTable leases() {
         return state.leases();
     }
 
-    @Override
     public MemberTable members() {
         return state.members();
     }
 
-    @Override
     public AlarmTable alarms() {
         return state.alarms();
     }
 
-    @Override
     public AuthTable auth() {
         return state.auth();
     }
