@@ -275,7 +275,7 @@ final class AutoRole implements AgentRole {
         if (running != null) {
             reportAddressOf(running);
             long id = running.member().info().memberId();
-            MemberRow self = running.member().state().members().get(id);
+            MemberRow self = running.member().ownRow();
             if (self != null) {
                 publish(new AgentOffer(config.identity().name(), self.peerUrls(), zone(), id));
             }

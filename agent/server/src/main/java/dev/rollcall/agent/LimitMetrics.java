@@ -166,17 +166,17 @@ final class LimitMetrics {
 
     /** Metrics of queues and memory in a member. */
     void member(Member member) {
-        metrics.gauge("rollcall_commands_waiting", "Pending commands.", member::pendingProposals);
-        metrics.gauge("rollcall_command_bytes_waiting", "Size of pending commands.", member::pendingProposalBytes);
+        metrics.gauge("rollcall_commands_waiting", "Pending commands.", member.proposer()::pending);
+        metrics.gauge("rollcall_command_bytes_waiting", "Size of pending commands.", member.proposer()::pendingBytes);
         metrics.gauge(
                 "rollcall_command_answer_bytes",
                 "Memory of responses to commands that are not sent yet.",
                 member::unsentResponseBytes);
-        metrics.gauge("rollcall_reads_waiting", "Pending linearizable reads.", member::pendingReads);
+        metrics.gauge("rollcall_reads_waiting", "Pending linearizable reads.", member.readIndex()::pending);
         metrics.gauge(
                 "rollcall_lease_questions_waiting",
                 "Lease renewals and lease queries that are waiting for the leader.",
-                member::pendingLeaseRequests);
+                member.leaseClock()::pending);
         metrics.gauge(
                 "rollcall_apply_backlog_entries",
                 "Committed entries that are not applied yet.",

@@ -16,30 +16,20 @@ import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.member.apply.AutoCompactor;
 import dev.rollcall.agent.member.consensus.Fatal;
 import dev.rollcall.agent.member.membership.StartupProgress;
-import dev.rollcall.agent.member.metrics.AppliedCommands;
-import dev.rollcall.agent.member.metrics.CompactionTimes;
 import dev.rollcall.agent.member.metrics.EtcdMetrics;
-import dev.rollcall.agent.member.metrics.RecentAverage;
-import dev.rollcall.agent.member.metrics.SnapshotTransfers;
-import dev.rollcall.agent.metrics.Counter;
-import dev.rollcall.agent.metrics.Histogram;
+import dev.rollcall.agent.member.metrics.EventMetrics;
+import dev.rollcall.agent.member.metrics.RequestDurations;
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
-import dev.rollcall.storage.api.AlarmType;
-import dev.rollcall.storage.apply.CommandKind;
-import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;
-import dev.rollcall.storage.sqlite.SnapshotCounts;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
-import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -71,11 +61,7 @@ final class VoterRole implements AgentRole {
         this.vertx = vertx;
         this.config = config;
         this.member = new Member(
-                vertx,
-                config.member(),
-                Fatal.halt(() -> ProcessLog.halt(1)),
-                events(new EtcdMetrics(metrics), exitRemoved),
-                recovery);
+                vertx, config.member(), Fatal.halt(() -> ProcessLog.halt(1)), events(metrics, exitRemoved), recovery);
         this.backend = new MemberBackend(
                 vertx,
                 new MemberComponents(
@@ -87,7 +73,7 @@ final class VoterRole implements AgentRole {
                         member.leaderMover(),
                         member.copies(),
                         member.info(),
-                        new EtcdMetrics(metrics).requests()),
+                        new RequestDurations(metrics)),
                 limits(config.limits()),
                 config.auth().clients());
         this.withLocks = new ConcurrencyBackend(vertx, backend);
@@ -97,7 +83,10 @@ final class VoterRole implements AgentRole {
                 member.info(),
                 member.proposer(),
                 System::nanoTime);
-        bind(new EtcdMetrics(metrics));
+        EtcdMetrics etcd = new EtcdMetrics(metrics);
+        etcd.register(member);
+        OpenStreams open = backend.openStreams();
+        etcd.watches(open::watchStreams, open::watchers, backend::slowWatchers, open::events);
         LimitMetrics limits = new LimitMetrics(metrics);
         limits.member(member);
         limits.snapshots(member.snapshotCounts());
@@ -112,90 +101,11 @@ final class VoterRole implements AgentRole {
         }
     }
 
-    private MemberEvents events(EtcdMetrics metrics, Consumer<String> exitRemoved) {
-        Histogram wal = metrics.walFsync();
-        RecentAverage recentWal = metrics.recentWalFsync();
-        Histogram walWrites = metrics.walWrite();
-        LongAdder walBytes = metrics.walBytes();
-        Histogram state = metrics.backendCommit();
-        Histogram copies = metrics.backendSnapshot();
-        Histogram defragmentations = metrics.defragmentation();
-        AppliedCommands commands = metrics.applied();
-        CompactionTimes compactions = metrics.compactions();
-        Counter promotions = metrics.promotions();
-        Counter leaders = metrics.leaderChanges();
-        LongFunction<Histogram> roundTrips = metrics.roundTrips();
-        SnapshotTransfers sent = metrics.sentSnapshots();
-        SnapshotTransfers received = metrics.receivedSnapshots();
-        return new MemberEvents() {
-            @Override
-            public void logCommitted(long nanos) {
-                wal.recordNanos(nanos);
-                recentWal.recordNanos(nanos);
-            }
-
-            @Override
-            public void logWritten(long nanos, long bytes) {
-                walWrites.recordNanos(nanos);
-                walBytes.add(bytes);
-            }
-
-            @Override
-            public void stateCommitted(long nanos) {
-                state.recordNanos(nanos);
-            }
-
-            @Override
-            public void applied(CommandKind kind, boolean succeeded, long nanos) {
-                commands.record(kind, succeeded, nanos);
-                if (kind == CommandKind.MEMBER_PROMOTE && succeeded && isLeader()) {
-                    promotions.increment();
-                }
-            }
-
-            @Override
-            public void promotionRefused(String reason) {
-                metrics.promotionRefused(reason);
-            }
-
-            @Override
-            public void compactionStep(long nanos) {
-                compactions.step(nanos);
-            }
-
-            @Override
-            public void compacted(long nanos) {
-                compactions.finished(nanos);
-            }
-
-            @Override
-            public void copied(long nanos) {
-                copies.recordNanos(nanos);
-            }
-
-            @Override
-            public void defragmented(long nanos) {
-                defragmentations.recordNanos(nanos);
-            }
-
-            @Override
-            public void roundTrip(long peer, long nanos) {
-                roundTrips.apply(peer).recordNanos(nanos);
-            }
-
-            @Override
-            public void snapshotBegan(SnapshotCounts.Step step, long peer) {
-                (step == SnapshotCounts.Step.SEND ? sent : received).began(peer);
-            }
-
-            @Override
-            public void snapshotEnded(SnapshotCounts.Step step, long peer, boolean complete, long nanos) {
-                (step == SnapshotCounts.Step.SEND ? sent : received).ended(peer, complete, nanos);
-            }
-
+    private MemberEvents events(Metrics metrics, Consumer<String> exitRemoved) {
+        return new EventMetrics(metrics, this::isLeader) {
             @Override
             public void leaderChanged(SoftState now) {
-                leaders.increment();
+                super.leaderChanged(now);
                 leaderSinceNanos = System.nanoTime();
                 if (now.leader() == 0) {
                     log.debug("no leader in term {}", now.term());
@@ -230,42 +140,10 @@ final class VoterRole implements AgentRole {
         return "member " + (row == null || row.name().isEmpty() ? Long.toHexString(id) : row.name());
     }
 
-    private void bind(EtcdMetrics metrics) {
-        metrics.member(member.info());
-        metrics.versions();
-        metrics.learner(this::isLearner);
-        metrics.store(
-                member.state().kv(), member.state().leases(), member.state().auth());
-        metrics.alarms(this::alarms);
-        metrics.stateFile(member::defragmenting, member::readingSnapshot);
-        metrics.delays(member::lateHeartbeats, member::timedOutReads, member::failedReadRounds);
-        metrics.proposalsPending(member::pendingProposals);
-        metrics.proposalsFailed(member::failedProposals);
-        long self = member.info().memberId();
-        metrics.members(self, member.state().members());
-        metrics.peers(self, member::activePeers, member::peerTraffic);
-        OpenStreams open = backend.openStreams();
-        metrics.watches(open::watchStreams, open::watchers, backend::slowWatchers, open::events);
-    }
-
-    private Map<String, Double> alarms() {
-        Map<String, Double> raised = new HashMap<>();
-        member.state()
-                .alarms()
-                .rows()
-                .forEach(row -> raised.merge(String.valueOf(AlarmType.forNumber(row.type())), 1.0, Double::sum));
-        return raised;
-    }
-
     /** Whether this member votes. Before, it refuses most calls. */
     boolean isVoter() {
-        MemberRow self = member.state().members().get(member.info().memberId());
+        MemberRow self = member.ownRow();
         return !excluded && self != null && self.role().votes();
-    }
-
-    private boolean isLearner() {
-        MemberRow self = member.state().members().get(member.info().memberId());
-        return self != null && self.role() == MemberRole.LEARNER;
     }
 
     private static EtcdLimits limits(AgentConfig.Limits limits) {
@@ -299,7 +177,7 @@ final class VoterRole implements AgentRole {
 
     @Override
     public boolean isPublished() {
-        MemberRow self = member.state().members().get(member.info().memberId());
+        MemberRow self = member.ownRow();
         return self != null && self.started();
     }
 
@@ -342,14 +220,15 @@ final class VoterRole implements AgentRole {
     public Map<String, String> missingMembers() {
         boolean expectsAll = isLeader() && System.nanoTime() - leaderSinceNanos > SILENCE_NANOS;
         Map<String, String> missing = new HashMap<>();
-        member.missingPeers(expectsAll ? SILENCE_NANOS : Long.MAX_VALUE)
+        member.peers()
+                .missing(expectsAll ? SILENCE_NANOS : Long.MAX_VALUE)
                 .forEach((id, reason) -> missing.put(nameOf(id), reason));
         return missing;
     }
 
     @Override
     public String storeAdvice() {
-        return isLearner()
+        return member.isLearner()
                 ? "this member is a learner: promote it with 'rollcall member promote', using a voter as endpoint"
                 : "check that a majority of the voters is running and connected";
     }

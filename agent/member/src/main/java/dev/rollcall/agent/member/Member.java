@@ -3,12 +3,9 @@ package dev.rollcall.agent.member;
 import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.member.api.LeaderMover;
-import dev.rollcall.agent.member.api.LeaseClock;
 import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.agent.member.api.MemberEvents;
 import dev.rollcall.agent.member.api.MemberInfo;
-import dev.rollcall.agent.member.api.Proposer;
-import dev.rollcall.agent.member.api.ReadIndex;
 import dev.rollcall.agent.member.api.RevisionNotifier;
 import dev.rollcall.agent.member.api.StateSnapshots;
 import dev.rollcall.agent.member.apply.AppliedProgress;
@@ -38,7 +35,6 @@ import dev.rollcall.agent.member.membership.StartupProgress;
 import dev.rollcall.agent.peer.DirectoryBindings;
 import dev.rollcall.agent.peer.PeerIdentity;
 import dev.rollcall.agent.peer.PeerTls;
-import dev.rollcall.agent.peer.PeerTraffic;
 import dev.rollcall.agent.peer.Peers;
 import dev.rollcall.raft.core.RaftConfig;
 import dev.rollcall.raft.core.Role;
@@ -46,6 +42,8 @@ import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.raft.driver.RaftDriver;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.apply.ReplicatedState;
+import dev.rollcall.storage.member.MemberRole;
+import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.row.StateMeta;
 import dev.rollcall.storage.sqlite.DiskSpace;
 import dev.rollcall.storage.sqlite.ProgressFile;
@@ -63,6 +61,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -136,7 +135,7 @@ public final class Member {
         this.heartbeats = new LateHeartbeats(config.timing().heartbeatMs());
         this.leases = new LeaderLeases(state.lessor(), this::expire);
         this.address = new MemberAddress(config, state.members(), self, files.addresses());
-        this.table = new LocalMemberTable(files, address, this::reads);
+        this.table = new LocalMemberTable(files, address, this::readIndex);
         this.removal = new MemberRemoval(vertx, "member " + Long.toHexString(self), files.log(), events);
         this.snapshots = new SqliteSnapshots(
                 files.directory(),
@@ -164,7 +163,7 @@ public final class Member {
                 new PeerTls(config.peerTls(), config.peerAddresses(), this::knownPeerUrls),
                 bindings(files.log()),
                 table,
-                new PeerInbox(consensus, this::proposals, this::leaseRouter, () -> removal, events));
+                new PeerInbox(consensus, this::proposer, this::leaseClock, () -> removal, events));
         this.reads = new LinearizableReads(timeoutMs, consensus, applyLoop);
         this.proposals = new Proposals(self, timeoutMs, heap.commandBytes(), consensus, peers, info, responseMemory);
         this.leaseRouter = new LeaseRouter(timeoutMs, consensus, peers, reads, leases);
@@ -205,10 +204,6 @@ public final class Member {
                 .flatMap(List::stream);
     }
 
-    private LinearizableReads reads() {
-        return reads;
-    }
-
     /** Runs on the apply thread. */
     private void membersChanged() {
         peers.members(table.peerUrls());
@@ -223,14 +218,6 @@ public final class Member {
 
     private String plannedChange() {
         return autopilot.plan();
-    }
-
-    private Proposals proposals() {
-        return proposals;
-    }
-
-    private LeaseRouter leaseRouter() {
-        return leaseRouter;
     }
 
     private RaftDriver driver(long self) {
@@ -309,15 +296,15 @@ public final class Member {
         return files.state();
     }
 
-    public Proposer proposer() {
+    public Proposals proposer() {
         return proposals;
     }
 
-    public ReadIndex readIndex() {
+    public LinearizableReads readIndex() {
         return reads;
     }
 
-    public LeaseClock leaseClock() {
+    public LeaseRouter leaseClock() {
         return leaseRouter;
     }
 
@@ -336,6 +323,16 @@ public final class Member {
 
     public MemberInfo info() {
         return info;
+    }
+
+    /** The row of this member in the member table; null if there is none. */
+    public @Nullable MemberRow ownRow() {
+        return state().members().get(info.memberId());
+    }
+
+    public boolean isLearner() {
+        MemberRow self = ownRow();
+        return self != null && self.role() == MemberRole.LEARNER;
     }
 
     /** The URLs at which other hosts reach this member. */
@@ -368,44 +365,9 @@ public final class Member {
         return snapshots.counts();
     }
 
-    /** Number of connected peers. */
-    public int activePeers() {
-        return peers.active();
-    }
-
-    /** Unreachable and silent peers with the reason, see {@link Peers#missing}. */
-    public Map<Long, String> missingPeers(long silenceNanos) {
-        return peers.missing(silenceNanos);
-    }
-
-    /** Number of pending commands. */
-    public int pendingProposals() {
-        return proposals.pending();
-    }
-
-    /** Size of the pending commands. */
-    public long pendingProposalBytes() {
-        return proposals.pendingBytes();
-    }
-
     /** Memory held by unsent responses to commands. */
     public long unsentResponseBytes() {
         return responseMemory.takenBytes();
-    }
-
-    /** Number of pending linearizable reads. */
-    public int pendingReads() {
-        return reads.pending();
-    }
-
-    /** Number of linearizable reads that timed out. */
-    public long timedOutReads() {
-        return reads.timedOut();
-    }
-
-    /** Number of ReadIndex rounds that failed and were repeated. */
-    public long failedReadRounds() {
-        return reads.failures();
     }
 
     /** Number of times this member sent its heartbeats late as leader. */
@@ -413,19 +375,9 @@ public final class Member {
         return heartbeats.count();
     }
 
-    /** Traffic by peer. */
-    public Map<Long, PeerTraffic> peerTraffic() {
-        return peers.traffic();
-    }
-
-    /** Number of pending lease renewals and TTL requests. */
-    public int pendingLeaseRequests() {
-        return leaseRouter.pending();
-    }
-
-    /** Number of commands that failed or timed out. */
-    public long failedProposals() {
-        return proposals.failures();
+    /** Connections to the other members. */
+    public Peers peers() {
+        return peers;
     }
 
     /** Transfers leadership, stops all threads and closes the files. Blocks: do not call it on an event loop. */

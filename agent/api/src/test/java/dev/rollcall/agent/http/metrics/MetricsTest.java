@@ -5,20 +5,20 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.etcd.common.RequestTimes;
 import dev.rollcall.agent.etcd.rpc.CallMeter;
+import dev.rollcall.agent.member.api.MemberEvents;
 import dev.rollcall.agent.member.api.MemberInfo;
-import dev.rollcall.agent.member.metrics.AppliedCommands;
-import dev.rollcall.agent.member.metrics.CompactionTimes;
+import dev.rollcall.agent.member.api.RequestTimes;
 import dev.rollcall.agent.member.metrics.EtcdMetrics;
-import dev.rollcall.agent.member.metrics.SnapshotTransfers;
+import dev.rollcall.agent.member.metrics.EventMetrics;
+import dev.rollcall.agent.member.metrics.RequestDurations;
 import dev.rollcall.agent.metrics.Counter;
-import dev.rollcall.agent.metrics.Histogram;
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.peer.PeerTraffic;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.apply.CommandKind;
+import dev.rollcall.storage.sqlite.SnapshotCounts;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -34,7 +34,7 @@ class MetricsTest {
     void usesExactMetricNamesOfEtcd() {
         new EtcdMetrics(metrics).member(new Info());
         new EtcdMetrics(metrics).versions();
-        new EtcdMetrics(metrics).leaderChanges().increment();
+        events().leaderChanged(new Info().soft());
         List<String> lines = lines();
         assertTrue(lines.contains("# TYPE etcd_server_proposals_committed_total gauge"));
         assertTrue(lines.contains("etcd_server_proposals_committed_total 12"));
@@ -52,10 +52,10 @@ class MetricsTest {
 
     @Test
     void histogramsAreCumulativeWithBoundsOfEtcd() {
-        Histogram fsync = new EtcdMetrics(metrics).walFsync();
-        fsync.recordNanos(900_000);
-        fsync.recordNanos(1_500_000);
-        fsync.recordNanos(60_000_000_000L);
+        MemberEvents events = events();
+        events.logCommitted(900_000);
+        events.logCommitted(1_500_000);
+        events.logCommitted(60_000_000_000L);
         List<String> lines = lines();
         assertTrue(lines.contains("# TYPE etcd_disk_wal_fsync_duration_seconds histogram"));
         assertTrue(lines.contains("etcd_disk_wal_fsync_duration_seconds_bucket{le=\"0.001\"} 1"));
@@ -68,9 +68,9 @@ class MetricsTest {
 
     @Test
     void countsSlowCommands() {
-        AppliedCommands applied = new EtcdMetrics(metrics).applied();
-        applied.record(CommandKind.PUT, true, 99_000_000);
-        applied.record(CommandKind.TXN, false, 101_000_000);
+        MemberEvents events = events();
+        events.applied(CommandKind.PUT, true, 99_000_000);
+        events.applied(CommandKind.TXN, false, 101_000_000);
         List<String> lines = lines();
         assertTrue(lines.contains("etcd_server_slow_apply_total 1"));
         assertTrue(lines.contains(
@@ -81,7 +81,7 @@ class MetricsTest {
 
     @Test
     void recordsRequestDurationsExceptMembershipChanges() {
-        RequestTimes requests = new EtcdMetrics(metrics).requests();
+        RequestTimes requests = new RequestDurations(metrics);
         requests.command(CommandKind.PUT, true, 1_500_000);
         requests.command(CommandKind.MEMBER_ADD, true, 1_500_000);
         requests.read(true, false, 1_500_000);
@@ -95,9 +95,9 @@ class MetricsTest {
 
     @Test
     void recordsCompactionsInMilliseconds() {
-        CompactionTimes compactions = new EtcdMetrics(metrics).compactions();
-        compactions.step(3_900_000);
-        compactions.finished(150_000_000);
+        MemberEvents events = events();
+        events.compactionStep(3_900_000);
+        events.compacted(150_000_000);
         List<String> lines = lines();
         String name = "etcd_debugging_mvcc_db_compaction_";
         assertTrue(lines.contains(name + "pause_duration_milliseconds_sum 3"));
@@ -109,7 +109,7 @@ class MetricsTest {
 
     @Test
     void countsRejectedPromotionsByReason() {
-        new EtcdMetrics(metrics).promotionRefused("why");
+        events().promotionRefused("why");
         assertTrue(lines().contains("etcd_server_learner_promote_failures{Reason=\"why\"} 1"));
     }
 
@@ -117,7 +117,7 @@ class MetricsTest {
     void labelsPeersInHexadecimal() {
         EtcdMetrics etcd = new EtcdMetrics(metrics);
         etcd.peers(0xdefL, () -> 1, () -> Map.of(0xabcL, new PeerTraffic(true, 6, 7, 8, 9, 10)));
-        etcd.roundTrips().apply(0xabcL).recordNanos(3_000_000);
+        events().roundTrip(0xabcL, 3_000_000);
         List<String> lines = lines();
         assertTrue(lines.contains("etcd_network_active_peers{Local=\"def\",Remote=\"abc\"} 1"));
         assertTrue(lines.contains("etcd_network_disconnected_peers_total{Local=\"def\",Remote=\"abc\"} 6"));
@@ -131,12 +131,12 @@ class MetricsTest {
 
     @Test
     void countsSnapshotTransfersByPeer() {
-        SnapshotTransfers sent = new EtcdMetrics(metrics).sentSnapshots();
-        sent.began(0xabcL);
+        MemberEvents events = events();
+        events.snapshotBegan(SnapshotCounts.Step.SEND, 0xabcL);
         assertTrue(lines().contains("etcd_network_snapshot_send_inflights_total{To=\"abc\"} 1"));
-        sent.ended(0xabcL, false, 1);
-        sent.began(0xabcL);
-        sent.ended(0xabcL, true, 150_000_000);
+        events.snapshotEnded(SnapshotCounts.Step.SEND, 0xabcL, false, 1);
+        events.snapshotBegan(SnapshotCounts.Step.SEND, 0xabcL);
+        events.snapshotEnded(SnapshotCounts.Step.SEND, 0xabcL, true, 150_000_000);
         List<String> lines = lines();
         assertTrue(lines.contains("etcd_network_snapshot_send_inflights_total{To=\"abc\"} 0"));
         assertTrue(lines.contains("etcd_network_snapshot_send_failures{To=\"abc\"} 1"));
@@ -204,6 +204,13 @@ class MetricsTest {
         assertEquals(3, counter.count());
         assertThrows(IllegalArgumentException.class, () -> metrics.gauge("a_total", "x", "l", "1"));
         assertThrows(IllegalArgumentException.class, () -> metrics.counter("b_total", "x", "odd"));
+    }
+
+    private MemberEvents events() {
+        return new EventMetrics(metrics, () -> false) {
+            @Override
+            public void mustLeave(String why) {}
+        };
     }
 
     private List<String> lines() {

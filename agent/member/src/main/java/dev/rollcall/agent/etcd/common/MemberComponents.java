@@ -5,6 +5,7 @@ import dev.rollcall.agent.member.api.LeaseClock;
 import dev.rollcall.agent.member.api.MemberInfo;
 import dev.rollcall.agent.member.api.Proposer;
 import dev.rollcall.agent.member.api.ReadIndex;
+import dev.rollcall.agent.member.api.RequestTimes;
 import dev.rollcall.agent.member.api.RevisionNotifier;
 import dev.rollcall.agent.member.api.StateSnapshots;
 

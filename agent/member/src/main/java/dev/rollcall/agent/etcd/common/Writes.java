@@ -3,6 +3,7 @@ package dev.rollcall.agent.etcd.common;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.member.api.MemberInfo;
 import dev.rollcall.agent.member.api.Proposer;
+import dev.rollcall.agent.member.api.RequestTimes;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.apply.CommandKind;

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /** Apply durations of Raft commands by operation. Used by the apply thread. */
-public final class AppliedCommands {
+final class AppliedCommands {
     /** etcd's default of {@code --warning-apply-duration}. */
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -24,7 +24,7 @@ public final class AppliedCommands {
     }
 
     /** Records an applied command. */
-    public void record(CommandKind kind, boolean success, long nanos) {
+    void record(CommandKind kind, boolean success, long nanos) {
         (success ? succeeded : failed)
                 .computeIfAbsent(kind, first -> histogram(first, success))
                 .recordNanos(nanos);

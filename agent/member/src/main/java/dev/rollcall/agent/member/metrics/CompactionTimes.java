@@ -6,7 +6,7 @@ import dev.rollcall.agent.metrics.Metrics;
 import java.util.concurrent.TimeUnit;
 
 /** Durations of compactions. Used by the apply thread. */
-public final class CompactionTimes {
+final class CompactionTimes {
     private final Histogram pauses;
     private final Histogram totals;
     private final Gauge last;
@@ -28,12 +28,12 @@ public final class CompactionTimes {
     }
 
     /** Records one step of a compaction. */
-    public void step(long nanos) {
+    void step(long nanos) {
         pauses.record((double) TimeUnit.NANOSECONDS.toMillis(nanos));
     }
 
     /** Records a completed compaction. */
-    public void finished(long nanos) {
+    void finished(long nanos) {
         totals.record((double) TimeUnit.NANOSECONDS.toMillis(nanos));
         last.set((double) TimeUnit.MILLISECONDS.toSeconds(System.currentTimeMillis()));
     }

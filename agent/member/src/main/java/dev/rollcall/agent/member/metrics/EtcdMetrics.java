@@ -1,14 +1,14 @@
 package dev.rollcall.agent.member.metrics;
 
 import dev.rollcall.agent.base.Version;
-import dev.rollcall.agent.etcd.common.RequestTimes;
+import dev.rollcall.agent.member.Member;
 import dev.rollcall.agent.member.api.MemberInfo;
-import dev.rollcall.agent.metrics.Counter;
-import dev.rollcall.agent.metrics.Histogram;
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.peer.PeerTraffic;
 import dev.rollcall.raft.core.Role;
-import dev.rollcall.storage.apply.CommandKind;
+import dev.rollcall.storage.api.AlarmType;
+import dev.rollcall.storage.apply.AlarmTable;
+import dev.rollcall.storage.apply.ReplicatedState;
 import dev.rollcall.storage.auth.AuthTable;
 import dev.rollcall.storage.lease.LeaseCounts;
 import dev.rollcall.storage.lease.LeaseTable;
@@ -18,10 +18,7 @@ import dev.rollcall.storage.mvcc.OperationCounts;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.LongAdder;
-import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
-import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
@@ -36,6 +33,30 @@ public final class EtcdMetrics {
         this.metrics = metrics;
     }
 
+    /** Registers all metrics that are read from a member. */
+    public void register(Member member) {
+        ReplicatedState state = member.state();
+        long self = member.info().memberId();
+        member(member.info());
+        versions();
+        store(state.kv(), state.leases(), state.auth());
+        alarms(state.alarms());
+        stateFile(member);
+        delays(member);
+        members(self, state.members());
+        peers(self, member.peers()::active, member.peers()::traffic);
+        metrics.gauge(
+                "etcd_server_is_learner", "1 if this member is a learner, else 0.", () -> member.isLearner() ? 1 : 0);
+        metrics.gauge(
+                "etcd_server_proposals_pending",
+                "Proposals of this member that are not committed yet.",
+                member.proposer()::pending);
+        metrics.functionCounter(
+                "etcd_server_proposals_failed_total",
+                "Proposals of this member that failed.",
+                member.proposer()::failures);
+    }
+
     /** Registers the state of this member. */
     public void member(MemberInfo info) {
         metrics.gauge(
@@ -46,7 +67,12 @@ public final class EtcdMetrics {
                 "etcd_server_is_leader",
                 "1 if this member leads, else 0.",
                 () -> info.soft().role() == Role.LEADER ? 1 : 0);
-        metrics.gauge("etcd_server_id", "Member id in the label, in hexadecimal.", () -> 1, "server_id", hex(info));
+        metrics.gauge(
+                "etcd_server_id",
+                "Member id in the label, in hexadecimal.",
+                () -> 1,
+                "server_id",
+                Long.toHexString(info.memberId()));
         metrics.gauge("etcd_server_proposals_committed_total", "Index of the last committed entry.", info::commitIndex);
         metrics.gauge("etcd_server_proposals_applied_total", "Index of the last applied entry.", info::appliedIndex);
         metrics.gauge(
@@ -78,15 +104,8 @@ public final class EtcdMetrics {
                 "rollcall_version", "The version of Rollcall, in the label.", () -> 1, "version", Version.ROLLCALL);
     }
 
-    public void learner(BooleanSupplier learner) {
-        metrics.gauge(
-                "etcd_server_is_learner",
-                "1 if this member is a learner, else 0.",
-                () -> learner.getAsBoolean() ? 1 : 0);
-    }
-
     /** Registers the metrics of keys and leases. */
-    public void store(KvStore kv, LeaseTable leases, AuthTable auth) {
+    private void store(KvStore kv, LeaseTable leases, AuthTable auth) {
         metrics.gauge(
                 "etcd_debugging_auth_revision",
                 "Revision of users, roles and permissions.",
@@ -128,82 +147,48 @@ public final class EtcdMetrics {
     }
 
     /** Registers delays caused by an overloaded member or disk. */
-    public void delays(DoubleSupplier heartbeats, DoubleSupplier reads, DoubleSupplier failedReads) {
+    private void delays(Member member) {
         metrics.functionCounter(
-                "etcd_server_heartbeat_send_failures_total", "Heartbeats that a leader sent late.", heartbeats);
+                "etcd_server_heartbeat_send_failures_total",
+                "Heartbeats that a leader sent late.",
+                member::lateHeartbeats);
         metrics.functionCounter(
                 "etcd_server_slow_read_indexes_total",
                 "Linearizable reads whose read index was not confirmed in time.",
-                reads);
+                member.readIndex()::timedOut);
         metrics.functionCounter(
                 "etcd_server_read_indexes_failed_total",
                 "Read index requests that failed and were retried.",
-                failedReads);
-    }
-
-    /** Returns the metrics of applied commands. */
-    public AppliedCommands applied() {
-        return new AppliedCommands(metrics);
-    }
-
-    /** Returns the metrics of compactions. */
-    public CompactionTimes compactions() {
-        return new CompactionTimes(metrics);
-    }
-
-    /** Returns the counter of learners that this member promoted as leader. */
-    public Counter promotions() {
-        return metrics.counter(
-                "etcd_server_learner_promote_successes", "Learners promoted while this member was the leader.");
-    }
-
-    /** Counts a promotion that this member rejected as leader. */
-    public void promotionRefused(String reason) {
-        metrics.counter(
-                        "etcd_server_learner_promote_failures",
-                        "Promotions rejected while this member was the leader.",
-                        "Reason",
-                        reason)
-                .increment();
+                member.readIndex()::failures);
     }
 
     /** Registers the maintenance state of the state file. */
-    public void stateFile(BooleanSupplier defragmenting, BooleanSupplier readingSnapshot) {
+    private void stateFile(Member member) {
         metrics.gauge(
                 "etcd_disk_defrag_inflight",
                 "1 while the state file is being defragmented, else 0.",
-                () -> defragmenting.getAsBoolean() ? 1 : 0);
+                () -> member.defragmenting() ? 1 : 0);
         metrics.gauge(
                 "etcd_server_snapshot_apply_in_progress_total",
                 "1 while a received snapshot is being installed, else 0.",
-                () -> readingSnapshot.getAsBoolean() ? 1 : 0);
-    }
-
-    /** Returns the histogram of defragmentations of the state file. */
-    public Histogram defragmentation() {
-        return metrics.histogram(
-                "etcd_disk_backend_defrag_duration_seconds",
-                "Duration of a defragmentation of the state file.",
-                0.1,
-                13);
-    }
-
-    /** Returns the histogram of copies of the state file for clients. */
-    public Histogram backendSnapshot() {
-        return metrics.histogram(
-                "etcd_disk_backend_snapshot_duration_seconds", "Duration of a copy of the state file.", 0.01, 17);
+                () -> member.readingSnapshot() ? 1 : 0);
     }
 
     /** Registers the number of active alarms of all members by type. */
-    public void alarms(Supplier<Map<String, Double>> raised) {
-        metrics.dynamicSeries("etcd_debugging_server_alarms", "Active alarms.", "gauge", "alarm_type", raised);
+    private void alarms(AlarmTable alarms) {
+        metrics.dynamicSeries("etcd_debugging_server_alarms", "Active alarms.", "gauge", "alarm_type", () -> {
+            Map<String, Double> raised = new HashMap<>();
+            alarms.rows()
+                    .forEach(row -> raised.merge(String.valueOf(AlarmType.forNumber(row.type())), 1.0, Double::sum));
+            return raised;
+        });
     }
 
     /**
      * Registers the known members, with hexadecimal ids as in etcd: 1 for each current member including this one, 0 for
      * removed members.
      */
-    public void members(long self, MemberTable members) {
+    private void members(long self, MemberTable members) {
         dynamicSeries(
                 "etcd_network_known_peers",
                 "1 for each member, 0 for removed members.",
@@ -269,22 +254,6 @@ public final class EtcdMetrics {
                 PeerTraffic::receivedFailures);
     }
 
-    /** Returns the histograms of round-trip times by peer. */
-    public LongFunction<Histogram> roundTrips() {
-        return metrics.histograms(
-                "etcd_network_peer_round_trip_time_seconds", "Round-trip time to each peer.", 0.0001, 16, "To");
-    }
-
-    /** Returns the metrics of snapshots sent to followers. */
-    public SnapshotTransfers sentSnapshots() {
-        return new SnapshotTransfers(metrics, "send", "To");
-    }
-
-    /** Returns the metrics of snapshots received from leaders. */
-    public SnapshotTransfers receivedSnapshots() {
-        return new SnapshotTransfers(metrics, "receive", "From");
-    }
-
     private void peer(
             String name,
             String help,
@@ -314,104 +283,5 @@ public final class EtcdMetrics {
             return byName;
         };
         metrics.dynamicSeries(name, help, type, label, named, labels);
-    }
-
-    public void proposalsPending(DoubleSupplier pending) {
-        metrics.gauge("etcd_server_proposals_pending", "Proposals of this member that are not committed yet.", pending);
-    }
-
-    /** Returns the counter of leader changes. */
-    public Counter leaderChanges() {
-        return metrics.counter("etcd_server_leader_changes_seen_total", "Leader changes observed by this member.");
-    }
-
-    public void proposalsFailed(DoubleSupplier failed) {
-        metrics.functionCounter("etcd_server_proposals_failed_total", "Proposals of this member that failed.", failed);
-    }
-
-    /** Returns the histogram of fsyncs of the Raft log. */
-    public Histogram walFsync() {
-        return metrics.histogram(
-                "etcd_disk_wal_fsync_duration_seconds", "Duration of an fsync of the Raft log.", 0.001, 14);
-    }
-
-    /** Returns the average duration of the latest fsyncs of the Raft log. The histogram contains all since the start. */
-    public RecentAverage recentWalFsync() {
-        RecentAverage average = new RecentAverage();
-        metrics.gauge(
-                "rollcall_wal_fsync_recent_seconds",
-                "Average duration of the latest fsyncs of the Raft log.",
-                average::seconds);
-        return average;
-    }
-
-    /** Returns the histogram of writes to the Raft log, without fsync. */
-    public Histogram walWrite() {
-        return metrics.histogram(
-                "etcd_disk_wal_write_duration_seconds",
-                "Duration of a write to the Raft log, without fsync.",
-                0.001,
-                14);
-    }
-
-    /** Returns the number of bytes written to the log, exported as a gauge like in etcd. */
-    public LongAdder walBytes() {
-        LongAdder bytes = new LongAdder();
-        metrics.gauge("etcd_disk_wal_write_bytes_total", "Bytes of the entries written to the Raft log.", bytes::sum);
-        return bytes;
-    }
-
-    /** Returns the metrics of requests to the store. */
-    public RequestTimes requests() {
-        metrics.histogram(
-                "etcd_mvcc_hash_duration_seconds", "Duration of Maintenance.Hash, which is not supported.", 0.01, 15);
-        Histogram hashes = metrics.histogram(
-                "etcd_mvcc_hash_rev_duration_seconds", "Duration of hashing all keys up to a revision.", 0.01, 15);
-        Histogram succeeded = ranges(true);
-        Histogram failed = ranges(false);
-        RequestDurations requests = new RequestDurations(metrics);
-        return new RequestTimes() {
-            @Override
-            public void range(boolean success, long nanos) {
-                (success ? succeeded : failed).recordNanos(nanos);
-            }
-
-            @Override
-            public void hash(long nanos) {
-                hashes.recordNanos(nanos);
-            }
-
-            @Override
-            public void read(boolean transaction, boolean success, long nanos) {
-                requests.record(transaction ? "ReadonlyTxn" : "Range", success, nanos);
-            }
-
-            @Override
-            public void command(CommandKind kind, boolean success, long nanos) {
-                if (!kind.reconfigures()) {
-                    requests.record(AppliedCommands.op(kind), success, nanos);
-                }
-            }
-        };
-    }
-
-    private Histogram ranges(boolean success) {
-        return metrics.histogram(
-                "etcd_server_range_duration_seconds",
-                "Duration of range reads.",
-                0.0001,
-                20,
-                "success",
-                Boolean.toString(success));
-    }
-
-    /** Returns the histogram of commits to the state file. */
-    public Histogram backendCommit() {
-        return metrics.histogram(
-                "etcd_disk_backend_commit_duration_seconds", "Duration of a commit to the state file.", 0.001, 14);
-    }
-
-    private static String hex(MemberInfo info) {
-        return Long.toHexString(info.memberId());
     }
 }

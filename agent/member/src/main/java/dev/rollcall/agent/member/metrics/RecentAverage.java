@@ -4,7 +4,7 @@ package dev.rollcall.agent.member.metrics;
  * Exponentially weighted moving average of durations, with a decay of 0.9 per sample. Threads must not record
  * concurrently.
  */
-public final class RecentAverage {
+final class RecentAverage {
     private static final double WEIGHT = 0.1;
     private static final double NANOS_PER_SECOND = 1e9;
 
@@ -13,7 +13,7 @@ public final class RecentAverage {
     RecentAverage() {}
 
     /** Records a duration. */
-    public void recordNanos(long nanos) {
+    void recordNanos(long nanos) {
         double before = seconds;
         seconds = before + WEIGHT * (nanos / NANOS_PER_SECOND - before);
     }

@@ -1,21 +1,64 @@
 package dev.rollcall.agent.member.metrics;
 
+import dev.rollcall.agent.member.api.RequestTimes;
 import dev.rollcall.agent.metrics.Histogram;
 import dev.rollcall.agent.metrics.Metrics;
+import dev.rollcall.storage.apply.CommandKind;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Request durations by type. Thread-safe. */
-final class RequestDurations {
+public final class RequestDurations implements RequestTimes {
     private final Map<String, Histogram> succeeded = new ConcurrentHashMap<>();
     private final Map<String, Histogram> failed = new ConcurrentHashMap<>();
     private final Metrics metrics;
+    private final Histogram hashes;
+    private final Histogram succeededRanges;
+    private final Histogram failedRanges;
 
-    RequestDurations(Metrics metrics) {
+    public RequestDurations(Metrics metrics) {
         this.metrics = metrics;
+        metrics.histogram(
+                "etcd_mvcc_hash_duration_seconds", "Duration of Maintenance.Hash, which is not supported.", 0.01, 15);
+        hashes = metrics.histogram(
+                "etcd_mvcc_hash_rev_duration_seconds", "Duration of hashing all keys up to a revision.", 0.01, 15);
+        succeededRanges = ranges(true);
+        failedRanges = ranges(false);
     }
 
-    void record(String type, boolean success, long nanos) {
+    @Override
+    public void range(boolean success, long nanos) {
+        (success ? succeededRanges : failedRanges).recordNanos(nanos);
+    }
+
+    @Override
+    public void hash(long nanos) {
+        hashes.recordNanos(nanos);
+    }
+
+    @Override
+    public void read(boolean transaction, boolean success, long nanos) {
+        record(transaction ? "ReadonlyTxn" : "Range", success, nanos);
+    }
+
+    @Override
+    public void command(CommandKind kind, boolean success, long nanos) {
+        if (!kind.reconfigures()) {
+            record(AppliedCommands.op(kind), success, nanos);
+        }
+    }
+
+    private Histogram ranges(boolean success) {
+        return metrics.histogram(
+                "etcd_server_range_duration_seconds",
+                "Duration of range reads.",
+                0.0001,
+                20,
+                "success",
+                Boolean.toString(success));
+    }
+
+    private void record(String type, boolean success, long nanos) {
         (success ? succeeded : failed)
                 .computeIfAbsent(type, first -> histogram(first, success))
                 .recordNanos(nanos);

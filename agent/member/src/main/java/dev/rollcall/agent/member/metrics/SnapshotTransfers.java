@@ -7,7 +7,7 @@ import dev.rollcall.agent.metrics.Metrics;
 import java.util.function.LongFunction;
 
 /** Metrics of snapshots sent to other members or received from them. Thread-safe. */
-public final class SnapshotTransfers {
+final class SnapshotTransfers {
     private final LongFunction<Gauge> inFlight;
     private final LongFunction<Counter> successes;
     private final LongFunction<Counter> failures;
@@ -31,12 +31,12 @@ public final class SnapshotTransfers {
     }
 
     /** Records the start of a transfer. */
-    public void began(long peer) {
+    void began(long peer) {
         inFlight.apply(peer).set(1);
     }
 
     /** Records the end of a transfer. */
-    public void ended(long peer, boolean complete, long nanos) {
+    void ended(long peer, boolean complete, long nanos) {
         inFlight.apply(peer).set(0);
         if (complete) {
             successes.apply(peer).increment();

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.etcd.common;
+package dev.rollcall.agent.member.api;
 
 import dev.rollcall.storage.apply.CommandKind;
 

@@ -1,0 +1,147 @@
+package dev.rollcall.agent.member.metrics;
+
+import dev.rollcall.agent.member.api.MemberEvents;
+import dev.rollcall.agent.metrics.Counter;
+import dev.rollcall.agent.metrics.Histogram;
+import dev.rollcall.agent.metrics.Metrics;
+import dev.rollcall.raft.core.SoftState;
+import dev.rollcall.storage.apply.CommandKind;
+import dev.rollcall.storage.sqlite.SnapshotCounts;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongFunction;
+
+/** Records the events of a member in metrics with etcd's names. A subclass handles the removal of the member. */
+public abstract class EventMetrics implements MemberEvents {
+    private final Metrics metrics;
+    private final BooleanSupplier leader;
+    /** Average duration of the latest fsyncs of the Raft log. The histogram contains all since the start. */
+    private final RecentAverage recentWal = new RecentAverage();
+    /** Bytes written to the log, exported as a gauge like in etcd. */
+    private final LongAdder walBytes = new LongAdder();
+
+    private final Histogram wal;
+    private final Histogram walWrites;
+    private final Histogram state;
+    private final Histogram copies;
+    private final Histogram defragmentations;
+    private final AppliedCommands commands;
+    private final CompactionTimes compactions;
+    private final Counter promotions;
+    private final Counter leaders;
+    private final LongFunction<Histogram> roundTrips;
+    private final SnapshotTransfers sent;
+    private final SnapshotTransfers received;
+
+    /** @param leader whether this member is the leader */
+    protected EventMetrics(Metrics metrics, BooleanSupplier leader) {
+        this.metrics = metrics;
+        this.leader = leader;
+        wal = metrics.histogram(
+                "etcd_disk_wal_fsync_duration_seconds", "Duration of an fsync of the Raft log.", 0.001, 14);
+        walWrites = metrics.histogram(
+                "etcd_disk_wal_write_duration_seconds",
+                "Duration of a write to the Raft log, without fsync.",
+                0.001,
+                14);
+        state = metrics.histogram(
+                "etcd_disk_backend_commit_duration_seconds", "Duration of a commit to the state file.", 0.001, 14);
+        copies = metrics.histogram(
+                "etcd_disk_backend_snapshot_duration_seconds", "Duration of a copy of the state file.", 0.01, 17);
+        defragmentations = metrics.histogram(
+                "etcd_disk_backend_defrag_duration_seconds",
+                "Duration of a defragmentation of the state file.",
+                0.1,
+                13);
+        commands = new AppliedCommands(metrics);
+        compactions = new CompactionTimes(metrics);
+        promotions = metrics.counter(
+                "etcd_server_learner_promote_successes", "Learners promoted while this member was the leader.");
+        leaders = metrics.counter("etcd_server_leader_changes_seen_total", "Leader changes observed by this member.");
+        roundTrips = metrics.histograms(
+                "etcd_network_peer_round_trip_time_seconds", "Round-trip time to each peer.", 0.0001, 16, "To");
+        sent = new SnapshotTransfers(metrics, "send", "To");
+        received = new SnapshotTransfers(metrics, "receive", "From");
+        metrics.gauge(
+                "rollcall_wal_fsync_recent_seconds",
+                "Average duration of the latest fsyncs of the Raft log.",
+                recentWal::seconds);
+        metrics.gauge(
+                "etcd_disk_wal_write_bytes_total", "Bytes of the entries written to the Raft log.", walBytes::sum);
+    }
+
+    @Override
+    public void logCommitted(long nanos) {
+        wal.recordNanos(nanos);
+        recentWal.recordNanos(nanos);
+    }
+
+    @Override
+    public void logWritten(long nanos, long bytes) {
+        walWrites.recordNanos(nanos);
+        walBytes.add(bytes);
+    }
+
+    @Override
+    public void stateCommitted(long nanos) {
+        state.recordNanos(nanos);
+    }
+
+    @Override
+    public void applied(CommandKind kind, boolean succeeded, long nanos) {
+        commands.record(kind, succeeded, nanos);
+        if (kind == CommandKind.MEMBER_PROMOTE && succeeded && leader.getAsBoolean()) {
+            promotions.increment();
+        }
+    }
+
+    @Override
+    public void promotionRefused(String reason) {
+        metrics.counter(
+                        "etcd_server_learner_promote_failures",
+                        "Promotions rejected while this member was the leader.",
+                        "Reason",
+                        reason)
+                .increment();
+    }
+
+    @Override
+    public void compactionStep(long nanos) {
+        compactions.step(nanos);
+    }
+
+    @Override
+    public void compacted(long nanos) {
+        compactions.finished(nanos);
+    }
+
+    @Override
+    public void copied(long nanos) {
+        copies.recordNanos(nanos);
+    }
+
+    @Override
+    public void defragmented(long nanos) {
+        defragmentations.recordNanos(nanos);
+    }
+
+    @Override
+    public void roundTrip(long peer, long nanos) {
+        roundTrips.apply(peer).recordNanos(nanos);
+    }
+
+    @Override
+    public void snapshotBegan(SnapshotCounts.Step step, long peer) {
+        (step == SnapshotCounts.Step.SEND ? sent : received).began(peer);
+    }
+
+    @Override
+    public void snapshotEnded(SnapshotCounts.Step step, long peer, boolean complete, long nanos) {
+        (step == SnapshotCounts.Step.SEND ? sent : received).ended(peer, complete, nanos);
+    }
+
+    @Override
+    public void leaderChanged(SoftState now) {
+        leaders.increment();
+    }
+}
