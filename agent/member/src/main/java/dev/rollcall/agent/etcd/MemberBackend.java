@@ -19,6 +19,7 @@ import dev.rollcall.agent.etcd.common.Quota;
 import dev.rollcall.agent.etcd.common.ReadWorkers;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.ServedStream;
+import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.agent.etcd.common.Writes;
 import dev.rollcall.agent.etcd.kv.KvService;
 import dev.rollcall.agent.etcd.kv.RangeStream;
@@ -83,6 +84,7 @@ public final class MemberBackend implements Backend, AutoCloseable {
     private final MemberComponents parts;
     private final EtcdLimits limits;
     private final ResponseHeaders headers;
+    private final SharedComponents shared;
     private final KvService kv;
     private final LeaseService leases;
     private final ClusterService cluster;
@@ -115,11 +117,12 @@ public final class MemberBackend implements Backend, AutoCloseable {
         this.access = authentication.access();
         Writes writes = new Writes(parts, access, headers, limits);
         Quota quota = new Quota(parts.info(), parts.store(), parts.proposer());
-        this.kv = new KvService(vertx, parts, access, writes, quota, readWorkers, headers, limits);
-        this.leases = new LeaseService(parts, access, writes, quota, readWorkers, headers, limits);
-        this.cluster = new ClusterService(parts, writes, headers, limits);
-        this.maintenance = new MaintenanceService(vertx, parts, access, writes, hashWorkers, headers, limits);
-        this.auth = authentication.service(writes, headers);
+        this.shared = new SharedComponents(parts, limits, headers, access, writes, quota, readWorkers);
+        this.kv = new KvService(vertx, shared);
+        this.leases = new LeaseService(shared);
+        this.cluster = new ClusterService(shared);
+        this.maintenance = new MaintenanceService(vertx, shared, hashWorkers);
+        this.auth = authentication.service(shared);
         this.unsubscribe = parts.committedLog().onPublished(this::published);
     }
 
@@ -139,16 +142,12 @@ public final class MemberBackend implements Backend, AutoCloseable {
         try {
             checkServing(context);
             response = authentication.isBehind(context)
-                    ? catchUp(context).compose(now -> call(method, request, context))
+                    ? shared.awaitReadIndex(context).compose(now -> call(method, request, context))
                     : call(method, request, context);
         } catch (RuntimeException e) {
             return Future.failedFuture(Failures.asEtcd(e));
         }
         return response.recover(failure -> Future.failedFuture(Failures.asEtcd(failure)));
-    }
-
-    private Future<Void> catchUp(CallContext context) {
-        return parts.readIndex().await(limits.timeoutMs(context.timeoutMs()));
     }
 
     /** Checks calls that require a role or a login, and no permission for keys. Source: etcd, {@code v3rpc/maintenance.go}. */
@@ -240,7 +239,8 @@ public final class MemberBackend implements Backend, AutoCloseable {
                 checkNotLearner();
             }
             if (behind) {
-                return new QueuedStream(openStreams, sink, catchUp(context), () -> open(method, context, sink, false));
+                return new QueuedStream(
+                        openStreams, sink, shared.awaitReadIndex(context), () -> open(method, context, sink, false));
             }
             checkAccess(method, context);
         } catch (EtcdException e) {
@@ -255,8 +255,7 @@ public final class MemberBackend implements Backend, AutoCloseable {
             case WATCH ->
                 new WatchStream(
                         vertx, loop.watches(), headers, parts.readIndex(), limits, openStreams, access, context, sink);
-            case RANGE_STREAM ->
-                new RangeStream(vertx.getOrCreateContext(), parts, access, readWorkers, headers, limits, context, sink);
+            case RANGE_STREAM -> new RangeStream(vertx.getOrCreateContext(), shared, context, sink);
             case LEASE_KEEP_ALIVE -> leases.keepAlive(openStreams, context, sink);
             case SNAPSHOT -> maintenance.snapshot(sink);
             default -> throw new IllegalArgumentException(method + " is not a stream");

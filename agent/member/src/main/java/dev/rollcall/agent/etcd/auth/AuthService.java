@@ -8,12 +8,9 @@ import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.etcd.common.Access;
-import dev.rollcall.agent.etcd.common.EtcdLimits;
-import dev.rollcall.agent.etcd.common.MemberComponents;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;
+import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.agent.etcd.common.StoreViews;
-import dev.rollcall.agent.etcd.common.Writes;
-import dev.rollcall.agent.member.api.ReadIndex;
 import dev.rollcall.storage.api.AuthDisableRequest;
 import dev.rollcall.storage.api.AuthEnableRequest;
 import dev.rollcall.storage.api.AuthRoleAddRequest;
@@ -64,42 +61,28 @@ public final class AuthService {
             .build();
 
     private final Vertx vertx;
-    private final MemberComponents parts;
+    private final SharedComponents shared;
     private final StoreViews store;
-    private final ReadIndex readIndex;
     private final Access access;
+    private final ResponseHeaders headers;
     private final Passwords passwords;
     private final Tokens tokens;
-    private final Writes writes;
-    private final ResponseHeaders headers;
-    private final EtcdLimits limits;
 
-    AuthService(
-            Vertx vertx,
-            MemberComponents parts,
-            Access access,
-            Passwords passwords,
-            Tokens tokens,
-            Writes writes,
-            ResponseHeaders headers,
-            EtcdLimits limits) {
+    AuthService(Vertx vertx, SharedComponents shared, Passwords passwords, Tokens tokens) {
         this.vertx = vertx;
-        this.parts = parts;
-        this.store = parts.store();
-        this.readIndex = parts.readIndex();
-        this.access = access;
+        this.shared = shared;
+        this.store = shared.member().store();
+        this.access = shared.access();
+        this.headers = shared.headers();
         this.passwords = passwords;
         this.tokens = tokens;
-        this.writes = writes;
-        this.headers = headers;
-        this.limits = limits;
     }
 
     public Future<byte[]> call(EtcdMethod method, byte[] request, CallContext context) {
         return switch (method) {
             case AUTHENTICATE -> authenticate(Requests.parse(AuthenticateRequest.parser(), request), context);
             case AUTH_STATUS, USER_GET, USER_LIST, ROLE_GET, ROLE_LIST ->
-                readIndex.await(limits.timeoutMs(context.timeoutMs())).map(now -> read(method, request, context));
+                shared.awaitReadIndex(context).map(now -> read(method, request, context));
             case USER_ADD -> addUser(Requests.parse(AuthUserAddRequest.parser(), request), context);
             case USER_CHANGE_PASSWORD ->
                 changePassword(Requests.parse(AuthUserChangePasswordRequest.parser(), request), context);
@@ -129,13 +112,14 @@ public final class AuthService {
 
     private Future<byte[]> write(CommandKind kind, byte[] request, CallContext context) {
         return access.state().isNew()
-                ? awaitSupport(kind, System.nanoTime()).compose(now -> writes.write(kind, request, context))
-                : writes.write(kind, request, context);
+                ? awaitSupport(kind, System.nanoTime())
+                        .compose(now -> shared.writes().write(kind, request, context))
+                : shared.writes().write(kind, request, context);
     }
 
     /** Waits until all members are known to support the first command of the auth store, which would stop an older version. */
     private Future<Void> awaitSupport(CommandKind kind, long sinceNanos) {
-        List<Long> missing = parts.info().withoutSupportFor(kind);
+        List<Long> missing = shared.member().info().withoutSupportFor(kind);
         if (missing.isEmpty()) {
             return Future.succeededFuture();
         }
@@ -245,8 +229,7 @@ public final class AuthService {
     }
 
     private Future<byte[]> authenticate(AuthenticateRequest request, CallContext context) {
-        return readIndex
-                .await(limits.timeoutMs(context.timeoutMs()))
+        return shared.awaitReadIndex(context)
                 .compose(caughtUp -> verify(request))
                 .compose(checked -> tokens.issue(request.getName(), context).compose(token -> {
                     // The password may have changed while it was verified.

@@ -5,8 +5,7 @@ import dev.rollcall.agent.etcd.common.Access;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
 import dev.rollcall.agent.etcd.common.MemberComponents;
 import dev.rollcall.agent.etcd.common.ReadWorkers;
-import dev.rollcall.agent.etcd.common.ResponseHeaders;
-import dev.rollcall.agent.etcd.common.Writes;
+import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.storage.auth.AuthListener;
 import dev.rollcall.storage.auth.AuthTable;
@@ -20,7 +19,6 @@ public final class Authentication {
 
     private final Vertx vertx;
     private final MemberComponents parts;
-    private final EtcdLimits limits;
     private final ReadWorkers workers;
     private final Passwords passwords;
     private final SimpleTokens simpleTokens;
@@ -35,7 +33,6 @@ public final class Authentication {
             Vertx vertx, MemberComponents parts, MemberConfig.Auth options, EtcdLimits limits, Runnable changed) {
         this.vertx = vertx;
         this.parts = parts;
-        this.limits = limits;
         AuthTable table = parts.store().auth();
         int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
         this.workers = new ReadWorkers(vertx, "passwords", threads, PASSWORD_CHECKS_MAX, limits.requestTimeoutMs(), 0);
@@ -76,8 +73,8 @@ public final class Authentication {
     }
 
     /** The Auth service. */
-    public AuthService service(Writes writes, ResponseHeaders headers) {
-        return new AuthService(vertx, parts, access, passwords, tokens, writes, headers, limits);
+    public AuthService service(SharedComponents shared) {
+        return new AuthService(vertx, shared, passwords, tokens);
     }
 
     /** Whether this member has not applied the login of the caller yet, and must catch up before it serves the call. */

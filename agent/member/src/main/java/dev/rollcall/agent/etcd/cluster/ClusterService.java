@@ -3,12 +3,9 @@ package dev.rollcall.agent.etcd.cluster;
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.etcd.common.EtcdLimits;
-import dev.rollcall.agent.etcd.common.MemberComponents;
-import dev.rollcall.agent.etcd.common.ResponseHeaders;
+import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.agent.etcd.common.StoreViews;
 import dev.rollcall.agent.etcd.common.Writes;
-import dev.rollcall.agent.member.api.ReadIndex;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.Member;
 import dev.rollcall.storage.api.MemberAddRequest;
@@ -32,19 +29,13 @@ public final class ClusterService {
     /** Limit of peer URLs of one member. */
     private static final int MAX_URLS = 16;
 
+    private final SharedComponents shared;
     private final StoreViews store;
-    private final ReadIndex readIndex;
-    private final Writes writes;
-    private final ResponseHeaders headers;
-    private final EtcdLimits limits;
     private final SecureRandom random = new SecureRandom();
 
-    public ClusterService(MemberComponents parts, Writes writes, ResponseHeaders headers, EtcdLimits limits) {
-        this.store = parts.store();
-        this.readIndex = parts.readIndex();
-        this.writes = writes;
-        this.headers = headers;
-        this.limits = limits;
+    public ClusterService(SharedComponents shared) {
+        this.shared = shared;
+        this.store = shared.member().store();
     }
 
     /**
@@ -57,7 +48,7 @@ public final class ClusterService {
                 .addAllPeerURLs(peerUrls(request.getPeerURLsList()))
                 .setIsLearner(request.getIsLearner())
                 .build();
-        return writes.change(CommandKind.MEMBER_ADD, member.toByteArray(), context);
+        return shared.writes().change(CommandKind.MEMBER_ADD, member.toByteArray(), context);
     }
 
     private long newId() {
@@ -66,11 +57,11 @@ public final class ClusterService {
     }
 
     public Future<byte[]> remove(MemberRemoveRequest request, CallContext context) {
-        return writes.change(CommandKind.MEMBER_REMOVE, request.toByteArray(), context);
+        return shared.writes().change(CommandKind.MEMBER_REMOVE, request.toByteArray(), context);
     }
 
     public Future<byte[]> promote(MemberPromoteRequest request, CallContext context) {
-        return writes.change(CommandKind.MEMBER_PROMOTE, request.toByteArray(), context);
+        return shared.writes().change(CommandKind.MEMBER_PROMOTE, request.toByteArray(), context);
     }
 
     public Future<byte[]> update(MemberUpdateRequest request, CallContext context) {
@@ -78,21 +69,22 @@ public final class ClusterService {
                 .setID(request.getID())
                 .addAllPeerURLs(peerUrls(request.getPeerURLsList()))
                 .build();
-        return writes.change(CommandKind.MEMBER_UPDATE, checked.toByteArray(), context);
+        return shared.writes().change(CommandKind.MEMBER_UPDATE, checked.toByteArray(), context);
     }
 
     public Future<byte[]> list(MemberListRequest request, CallContext context) {
         return request.getLinearizable()
-                ? readIndex.await(limits.timeoutMs(context.timeoutMs())).map(now -> members())
+                ? shared.awaitReadIndex(context).map(now -> members())
                 : Future.succeededFuture(members());
     }
 
     private byte[] members() {
-        return headers.response(
-                Writes.NO_REVISION,
-                MemberListResponse.newBuilder()
-                        .addAllMembers(store.members().messages())
-                        .build());
+        return shared.headers()
+                .response(
+                        Writes.NO_REVISION,
+                        MemberListResponse.newBuilder()
+                                .addAllMembers(store.members().messages())
+                                .build());
     }
 
     /** Sorts and normalizes URLs, so that equal URLs are equal strings. */

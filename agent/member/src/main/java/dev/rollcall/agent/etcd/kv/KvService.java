@@ -2,15 +2,10 @@ package dev.rollcall.agent.etcd.kv;
 
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.etcd.common.Access;
-import dev.rollcall.agent.etcd.common.EtcdLimits;
-import dev.rollcall.agent.etcd.common.MemberComponents;
 import dev.rollcall.agent.etcd.common.Quota;
-import dev.rollcall.agent.etcd.common.ReadWorkers;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;
+import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.agent.etcd.common.StoreViews;
-import dev.rollcall.agent.etcd.common.Writes;
-import dev.rollcall.agent.member.api.ReadIndex;
 import dev.rollcall.agent.member.api.RequestTimes;
 import dev.rollcall.agent.store.StoreIds;
 import dev.rollcall.storage.api.CompactionRequest;
@@ -40,35 +35,17 @@ public final class KvService {
     private static final long COMPACTION_CHECK_MS = 10;
 
     private final Vertx vertx;
+    private final SharedComponents shared;
     private final StoreViews store;
-    private final ReadIndex readIndex;
-    private final Access access;
-    private final Writes writes;
-    private final Quota quota;
-    private final ReadWorkers workers;
     private final ResponseHeaders headers;
-    private final EtcdLimits limits;
     private final RequestTimes times;
 
-    public KvService(
-            Vertx vertx,
-            MemberComponents parts,
-            Access access,
-            Writes writes,
-            Quota quota,
-            ReadWorkers workers,
-            ResponseHeaders headers,
-            EtcdLimits limits) {
+    public KvService(Vertx vertx, SharedComponents shared) {
         this.vertx = vertx;
-        this.store = parts.store();
-        this.readIndex = parts.readIndex();
-        this.access = access;
-        this.writes = writes;
-        this.quota = quota;
-        this.workers = workers;
-        this.headers = headers;
-        this.limits = limits;
-        this.times = parts.requestTimes();
+        this.shared = shared;
+        this.store = shared.member().store();
+        this.headers = shared.headers();
+        this.times = shared.member().requestTimes();
     }
 
     public Future<byte[]> range(RangeRequest request, CallContext context) {
@@ -77,13 +54,11 @@ public final class KvService {
                 false,
                 () -> request.getSerializable()
                         ? permittedRead(request, context)
-                        : readIndex
-                                .await(limits.timeoutMs(context.timeoutMs()))
-                                .compose(now -> permittedRead(request, context)));
+                        : shared.awaitReadIndex(context).compose(now -> permittedRead(request, context)));
     }
 
     private Future<byte[]> permittedRead(RangeRequest request, CallContext context) {
-        return access.read(context, user -> user.check(request), () -> read(request));
+        return shared.access().read(context, user -> user.check(request), () -> read(request));
     }
 
     private Future<byte[]> measure(boolean transaction, Supplier<Future<byte[]>> request) {
@@ -101,7 +76,8 @@ public final class KvService {
         RangeResult result = readMeasured(request, null);
         return result != null
                 ? Future.succeededFuture(response(request, result))
-                : workers.run(growth -> response(request, Objects.requireNonNull(readMeasured(request, growth))));
+                : shared.workers()
+                        .run(growth -> response(request, Objects.requireNonNull(readMeasured(request, growth))));
     }
 
     /**
@@ -135,33 +111,31 @@ public final class KvService {
 
     public Future<byte[]> put(byte[] body, CallContext context) {
         PutRequest request = Requests.parse(PutRequest.parser(), body);
-        quota.check(Quota.cost(request));
+        shared.quota().check(Quota.cost(request));
         RequestChecks.put(request);
-        return writes.write(CommandKind.PUT, body, context);
+        return shared.writes().write(CommandKind.PUT, body, context);
     }
 
     public Future<byte[]> deleteRange(byte[] body, CallContext context) {
         RequestChecks.deleteRange(Requests.parse(DeleteRangeRequest.parser(), body));
-        return writes.write(CommandKind.DELETE_RANGE, body, context);
+        return shared.writes().write(CommandKind.DELETE_RANGE, body, context);
     }
 
     public Future<byte[]> txn(byte[] body, CallContext context) {
         TxnRequest request = Requests.parse(TxnRequest.parser(), body);
-        quota.check(Quota.cost(request));
-        RequestChecks.txn(request, limits.maxTxnOps());
+        shared.quota().check(Quota.cost(request));
+        RequestChecks.txn(request, shared.limits().maxTxnOps());
         if (!RequestChecks.isReadOnly(request)) {
-            return writes.write(CommandKind.TXN, body, context);
+            return shared.writes().write(CommandKind.TXN, body, context);
         }
         // As in etcd, the measured time does not include the wait for the ReadIndex round.
         return RequestChecks.isSerializable(request)
                 ? measure(true, () -> permittedRead(request, context))
-                : readIndex
-                        .await(limits.timeoutMs(context.timeoutMs()))
-                        .compose(now -> measure(true, () -> permittedRead(request, context)));
+                : shared.awaitReadIndex(context).compose(now -> measure(true, () -> permittedRead(request, context)));
     }
 
     private Future<byte[]> permittedRead(TxnRequest request, CallContext context) {
-        return access.read(context, user -> user.check(request), () -> read(request));
+        return shared.access().read(context, user -> user.check(request), () -> read(request));
     }
 
     private Future<byte[]> read(TxnRequest request) {
@@ -169,7 +143,7 @@ public final class KvService {
         ReadTxnResult result = kv.readTxnIfLight(request);
         return result != null
                 ? Future.succeededFuture(response(result))
-                : workers.run(growth -> response(kv.readTxn(request, growth)));
+                : shared.workers().run(growth -> response(kv.readTxn(request, growth)));
     }
 
     private byte[] response(ReadTxnResult result) {
@@ -178,7 +152,7 @@ public final class KvService {
 
     public Future<byte[]> compact(byte[] body, CallContext context) {
         CompactionRequest request = Requests.parse(CompactionRequest.parser(), body);
-        Future<byte[]> scheduled = writes.write(CommandKind.COMPACT, body, context);
+        Future<byte[]> scheduled = shared.writes().write(CommandKind.COMPACT, body, context);
         return request.getPhysical()
                 ? scheduled.compose(response ->
                         awaitDeletion(request.getRevision(), context).map(response))
@@ -193,7 +167,7 @@ public final class KvService {
             return Future.succeededFuture();
         }
         Promise<Void> done = Promise.promise();
-        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(limits.timeoutMs(context.timeoutMs()));
+        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(shared.timeoutMs(context));
         vertx.setPeriodic(COMPACTION_CHECK_MS, timer -> {
             boolean finished = store.kv().compactFinished() >= revision;
             if (finished || System.nanoTime() - deadlineNanos >= 0) {

@@ -5,14 +5,9 @@ import dev.rollcall.agent.base.Failures;
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.etcd.common.Access;
-import dev.rollcall.agent.etcd.common.EtcdLimits;
-import dev.rollcall.agent.etcd.common.MemberComponents;
-import dev.rollcall.agent.etcd.common.ReadWorkers;
-import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.ServedStream;
+import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.agent.etcd.common.StoreViews;
-import dev.rollcall.agent.member.api.ReadIndex;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeRequest.SortTarget;
@@ -45,13 +40,9 @@ public final class RangeStream extends ServedStream {
     private static final ByteString NEXT_KEY_SUFFIX = ByteString.copyFrom(new byte[1]);
 
     private final Context loop;
+    private final SharedComponents shared;
     private final StoreViews store;
-    private final ReadIndex readIndex;
-    private final Access access;
     private final CallContext context;
-    private final ReadWorkers workers;
-    private final ResponseHeaders headers;
-    private final long timeoutMs;
     private RangeRequest next = RangeRequest.getDefaultInstance();
     private long remaining;
     private long count;
@@ -59,24 +50,12 @@ public final class RangeStream extends ServedStream {
     private int keys = FIRST_KEYS;
     private boolean requested;
 
-    public RangeStream(
-            Context loop,
-            MemberComponents parts,
-            Access access,
-            ReadWorkers workers,
-            ResponseHeaders headers,
-            EtcdLimits limits,
-            CallContext context,
-            StreamSink sink) {
+    public RangeStream(Context loop, SharedComponents shared, CallContext context, StreamSink sink) {
         super(sink);
         this.loop = loop;
-        this.store = parts.store();
-        this.readIndex = parts.readIndex();
-        this.access = access;
+        this.shared = shared;
+        this.store = shared.member().store();
         this.context = context;
-        this.workers = workers;
-        this.headers = headers;
-        this.timeoutMs = limits.timeoutMs(context.timeoutMs());
     }
 
     @Override
@@ -97,7 +76,7 @@ public final class RangeStream extends ServedStream {
         if (next.getSerializable()) {
             readFirst();
         } else {
-            then(readIndex.await(timeoutMs), now -> readFirst());
+            then(shared.awaitReadIndex(context), now -> readFirst());
         }
     }
 
@@ -135,9 +114,11 @@ public final class RangeStream extends ServedStream {
     private Future<RangeResult> run(
             Supplier<@Nullable RangeResult> lightRead, Function<ResponseSizeCheck, RangeResult> heavyRead) {
         try {
-            return access.read(context, user -> user.check(next), () -> {
+            return shared.access().read(context, user -> user.check(next), () -> {
                 RangeResult found = lightRead.get();
-                return found != null ? Future.succeededFuture(found) : workers.run(heavyRead);
+                return found != null
+                        ? Future.succeededFuture(found)
+                        : shared.workers().run(heavyRead);
             });
         } catch (EtcdException e) {
             return Future.failedFuture(e);
@@ -195,7 +176,7 @@ public final class RangeStream extends ServedStream {
 
     /** Sends the last part, which is the only one with a header and a count. */
     private void finish(RangeResponse.Builder last, long totalCount) {
-        send(last.setHeader(headers.at(revision)).setCount(totalCount));
+        send(last.setHeader(shared.headers().at(revision)).setCount(totalCount));
         end(null);
     }
 

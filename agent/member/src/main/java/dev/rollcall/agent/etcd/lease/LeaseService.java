@@ -5,17 +5,13 @@ import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.etcd.common.Access;
-import dev.rollcall.agent.etcd.common.EtcdLimits;
-import dev.rollcall.agent.etcd.common.MemberComponents;
 import dev.rollcall.agent.etcd.common.OpenStreams;
 import dev.rollcall.agent.etcd.common.Quota;
-import dev.rollcall.agent.etcd.common.ReadWorkers;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.ServedStream;
+import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.agent.etcd.common.StoreViews;
-import dev.rollcall.agent.etcd.common.Writes;
 import dev.rollcall.agent.member.api.LeaseClock;
-import dev.rollcall.agent.member.api.ReadIndex;
 import dev.rollcall.storage.api.LeaseGrantRequest;
 import dev.rollcall.storage.api.LeaseLeasesResponse;
 import dev.rollcall.storage.api.LeaseRevokeRequest;
@@ -44,38 +40,23 @@ public final class LeaseService {
 
     private static final long UNKNOWN_TTL = -1;
 
+    private final SharedComponents shared;
     private final StoreViews store;
-    private final LeaseClock clock;
-    private final ReadIndex readIndex;
     private final Access access;
-    private final Writes writes;
-    private final Quota quota;
-    private final ReadWorkers workers;
     private final ResponseHeaders headers;
-    private final EtcdLimits limits;
+    private final LeaseClock clock;
     private final SecureRandom random = new SecureRandom();
 
-    public LeaseService(
-            MemberComponents parts,
-            Access access,
-            Writes writes,
-            Quota quota,
-            ReadWorkers workers,
-            ResponseHeaders headers,
-            EtcdLimits limits) {
-        this.store = parts.store();
-        this.clock = parts.leaseClock();
-        this.readIndex = parts.readIndex();
-        this.access = access;
-        this.writes = writes;
-        this.quota = quota;
-        this.workers = workers;
-        this.headers = headers;
-        this.limits = limits;
+    public LeaseService(SharedComponents shared) {
+        this.shared = shared;
+        this.store = shared.member().store();
+        this.access = shared.access();
+        this.headers = shared.headers();
+        this.clock = shared.member().leaseClock();
     }
 
     public Future<byte[]> grant(LeaseGrantRequest request, CallContext context) {
-        quota.check(Quota.LEASE_BYTES);
+        shared.quota().check(Quota.LEASE_BYTES);
         RequestChecks.leaseGrant(request);
         // Random ids and the minimum TTL are set here, because the log must contain the final values.
         byte[] grant = LeaseGrantRequest.newBuilder()
@@ -83,7 +64,7 @@ public final class LeaseService {
                 .setTTL(Math.max(request.getTTL(), TTL_MIN_SECONDS))
                 .build()
                 .toByteArray();
-        return writes.write(CommandKind.LEASE_GRANT, grant, context);
+        return shared.writes().write(CommandKind.LEASE_GRANT, grant, context);
     }
 
     private long unusedId() {
@@ -96,7 +77,7 @@ public final class LeaseService {
 
     public Future<byte[]> revoke(byte[] body, CallContext context) {
         Requests.parse(LeaseRevokeRequest.parser(), body);
-        return writes.write(CommandKind.LEASE_REVOKE, body, context);
+        return shared.writes().write(CommandKind.LEASE_REVOKE, body, context);
     }
 
     /**
@@ -104,8 +85,7 @@ public final class LeaseService {
      * a ReadIndex round.
      */
     public Future<byte[]> timeToLive(LeaseTimeToLiveRequest request, CallContext context) {
-        return readIndex
-                .await(limits.timeoutMs(context.timeoutMs()))
+        return shared.awaitReadIndex(context)
                 .compose(now -> clock.remaining(request.getID()))
                 .compose(remaining -> access.read(
                         context,
@@ -143,7 +123,7 @@ public final class LeaseService {
     private Future<byte[]> buildList(int length, Function<ResponseSizeCheck, byte[]> response) {
         return length <= LIST_INLINE_MAX
                 ? Future.succeededFuture(response.apply(ResponseSizeCheck.UNBOUNDED))
-                : workers.run(response);
+                : shared.workers().run(response);
     }
 
     /** Lists all leases, if the user may read the keys of all of them. */
@@ -178,7 +158,7 @@ public final class LeaseService {
                 lease -> access.check(context, user -> user.checkLeaseRenewal(lease)),
                 headers,
                 () -> store.kv().revision(),
-                limits.pendingResponses(),
+                shared.limits().pendingResponses(),
                 openStreams,
                 sink);
     }

@@ -5,14 +5,11 @@ import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.etcd.common.Access;
-import dev.rollcall.agent.etcd.common.EtcdLimits;
-import dev.rollcall.agent.etcd.common.MemberComponents;
 import dev.rollcall.agent.etcd.common.ReadWorkers;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.ServedStream;
+import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.agent.etcd.common.StoreViews;
-import dev.rollcall.agent.etcd.common.Writes;
 import dev.rollcall.agent.member.api.LeaderMover;
 import dev.rollcall.agent.member.api.MemberInfo;
 import dev.rollcall.agent.member.api.RequestTimes;
@@ -66,38 +63,27 @@ public final class MaintenanceService {
                     + " cluster, for example with 'etcdctl make-mirror'";
 
     private final Vertx vertx;
+    private final SharedComponents shared;
     private final StoreViews store;
+    private final ResponseHeaders headers;
     private final MemberInfo info;
     private final LeaderMover mover;
     private final StateSnapshots copies;
-    private final Access access;
-    private final Writes writes;
     private final ReadWorkers hashes;
-    private final ResponseHeaders headers;
-    private final EtcdLimits limits;
     private final RequestTimes times;
     /** Hashes that have not started, by the requested revision. */
     private final Map<Long, Future<HashResult>> queuedHashes = new ConcurrentHashMap<>();
 
-    public MaintenanceService(
-            Vertx vertx,
-            MemberComponents parts,
-            Access access,
-            Writes writes,
-            ReadWorkers hashes,
-            ResponseHeaders headers,
-            EtcdLimits limits) {
+    public MaintenanceService(Vertx vertx, SharedComponents shared, ReadWorkers hashes) {
         this.vertx = vertx;
-        this.store = parts.store();
-        this.info = parts.info();
-        this.mover = parts.leaderMover();
-        this.copies = parts.copies();
-        this.access = access;
-        this.writes = writes;
+        this.shared = shared;
+        this.store = shared.member().store();
+        this.headers = shared.headers();
+        this.info = shared.member().info();
+        this.mover = shared.member().leaderMover();
+        this.copies = shared.member().copies();
         this.hashes = hashes;
-        this.headers = headers;
-        this.limits = limits;
-        this.times = parts.requestTimes();
+        this.times = shared.member().requestTimes();
     }
 
     /** Whether this member is a learner, which refuses most calls. */
@@ -108,7 +94,7 @@ public final class MaintenanceService {
 
     public Future<byte[]> status(StatusRequest request, CallContext context) {
         if (request.getRequireRoot()) {
-            access.requireRoot(context);
+            shared.access().requireRoot(context);
         }
         SoftState soft = info.soft();
         // Read the applied index before the commit index, so that it never appears to be higher.
@@ -145,14 +131,14 @@ public final class MaintenanceService {
     public Future<byte[]> alarm(byte[] body, CallContext context) {
         AlarmRequest request = Requests.parse(AlarmRequest.parser(), body);
         if (request.getAction() != AlarmRequest.AlarmAction.GET) {
-            access.requireRoot(context);
+            shared.access().requireRoot(context);
             if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE
                     && store.alarms().rows().size() >= ALARMS_MAX) {
                 throw EtcdError.TOO_MANY_REQUESTS.exception();
             }
-            return writes.write(CommandKind.ALARM, body, context);
+            return shared.writes().write(CommandKind.ALARM, body, context);
         }
-        access.requireUser(context);
+        shared.access().requireUser(context);
         return Future.succeededFuture(
                 headers.response(store.kv().revision(), store.alarms().get(request)));
     }
@@ -247,7 +233,7 @@ public final class MaintenanceService {
 
     /** Transfers leadership. The response has no header, as in etcd. */
     public Future<byte[]> moveLeader(MoveLeaderRequest request, CallContext context) {
-        return mover.moveLeader(request.getTargetID(), limits.timeoutMs(context.timeoutMs()))
+        return mover.moveLeader(request.getTargetID(), shared.timeoutMs(context))
                 .map(moved -> MoveLeaderResponse.getDefaultInstance().toByteArray());
     }
 }

@@ -1,0 +1,24 @@
+package dev.rollcall.agent.etcd.common;
+
+import dev.rollcall.agent.call.CallContext;
+import io.vertx.core.Future;
+
+/** Components that the etcd services of one member share. */
+public record SharedComponents(
+        MemberComponents member,
+        EtcdLimits limits,
+        ResponseHeaders headers,
+        Access access,
+        Writes writes,
+        Quota quota,
+        ReadWorkers workers) {
+    /** Time limit of a call in milliseconds. */
+    public long timeoutMs(CallContext context) {
+        return limits.timeoutMs(context.timeoutMs());
+    }
+
+    /** Completes when a read of the local store is linearizable. Fails after the time limit of the call. */
+    public Future<Void> awaitReadIndex(CallContext context) {
+        return member.readIndex().await(timeoutMs(context));
+    }
+}
