@@ -24,16 +24,13 @@ final class AuthFlags {
     static AgentConfig.Auth read(Settings settings, List<String> warnings) throws ConfigException {
         return new AgentConfig.Auth(
                 new MemberConfig.Auth(
-                        Values.read(
-                                        settings.get(Flag.AUTH_TOKEN),
-                                        Optional.<MemberConfig.Jwt>empty(),
-                                        text -> jwt(text, settings))
+                        settings.value(Flag.AUTH_TOKEN, Optional.<MemberConfig.Jwt>empty(), text -> jwt(text, settings))
                                 .orElse(null),
-                        Values.read(
-                                settings.get(Flag.AUTH_TOKEN_TTL),
+                        settings.value(
+                                Flag.AUTH_TOKEN_TTL,
                                 MemberConfig.Auth.DEFAULT.tokenTtl(),
                                 text -> Duration.ofSeconds(Values.number(text, 1, Integer.MAX_VALUE))),
-                        Values.read(settings.get(Flag.BCRYPT_COST), MemberConfig.Auth.DEFAULT.bcryptCost(), text ->
+                        settings.value(Flag.BCRYPT_COST, MemberConfig.Auth.DEFAULT.bcryptCost(), text ->
                                 (int) Values.number(text, 4, 31))),
                 credentials(settings, Flag.AGENT_USER, Flag.AGENT_PASSWORD_FILE, warnings),
                 credentials(settings, Flag.READ_USER, Flag.READ_PASSWORD_FILE, warnings));

@@ -95,7 +95,7 @@ final class ClusterFlags {
                 throw given.wrong("contradicts --role auto, which only joins a running cluster: drop one of the two");
             }
         }
-        List<HttpUrl> own = Values.read(settings.get(Flag.INITIAL_ADVERTISE_PEER_URLS), List.of(), Values::urls);
+        List<HttpUrl> own = settings.value(Flag.INITIAL_ADVERTISE_PEER_URLS, List.of(), Values::urls);
         AgentConfig.Cluster cluster = cluster(false);
         return cluster.with(join, cluster.bootstrap().joining(own, Map.of()));
     }
@@ -116,11 +116,11 @@ final class ClusterFlags {
     }
 
     private AgentConfig.Cluster cluster(boolean firstStart) throws ConfigException {
-        List<HttpUrl> listen = Values.read(settings.get(Flag.LISTEN_PEER_URLS), List.of(), Values::urls);
+        List<HttpUrl> listen = settings.value(Flag.LISTEN_PEER_URLS, List.of(), Values::urls);
         Map<String, List<HttpUrl>> initialCluster =
-                Values.read(settings.get(Flag.INITIAL_CLUSTER), Map.of(), text -> members(text, firstStart));
-        List<HttpUrl> advertise = Values.read(
-                settings.get(Flag.INITIAL_ADVERTISE_PEER_URLS),
+                settings.value(Flag.INITIAL_CLUSTER, Map.of(), text -> members(text, firstStart));
+        List<HttpUrl> advertise = settings.value(
+                Flag.INITIAL_ADVERTISE_PEER_URLS,
                 initialCluster.getOrDefault(name, List.of(DEFAULT_PEER_URL)),
                 Values::urls);
         Map<String, List<HttpUrl>> members =
@@ -134,13 +134,13 @@ final class ClusterFlags {
             throw new ConfigException("--election-timeout of " + electionMs + " ms must be at least 5 times"
                     + " --heartbeat-interval of " + heartbeatMs + " ms");
         }
-        boolean existing = Values.read(
-                settings.get(Flag.INITIAL_CLUSTER_STATE),
+        boolean existing = settings.value(
+                Flag.INITIAL_CLUSTER_STATE,
                 false,
                 text -> Values.word(text, "new", "existing").equals("existing"));
         AgentConfig.DiscoveryService discovery = firstStart ? DiscoveryFlags.read(settings) : null;
         String token = discovery == null
-                ? Values.read(settings.get(Flag.INITIAL_CLUSTER_TOKEN), "etcd-cluster", text -> text)
+                ? settings.value(Flag.INITIAL_CLUSTER_TOKEN, "etcd-cluster", text -> text)
                 : discovery.token();
         return new AgentConfig.Cluster(
                 join,
@@ -150,9 +150,9 @@ final class ClusterFlags {
                         Collections.unmodifiableMap(members),
                         existing,
                         token,
-                        Values.read(settings.get(Flag.FORCE_NEW_CLUSTER), false, Values::bool)),
+                        settings.bool(Flag.FORCE_NEW_CLUSTER, false)),
                 discovery,
-                Values.read(settings.get(Flag.STRICT_RECONFIG_CHECK), true, Values::bool),
+                settings.bool(Flag.STRICT_RECONFIG_CHECK, true),
                 voters(),
                 new MemberConfig.Timing(heartbeatMs, electionMs));
     }
@@ -163,7 +163,7 @@ final class ClusterFlags {
     }
 
     private MemberConfig.Voters voters() throws ConfigException {
-        int count = Values.read(settings.get(Flag.VOTERS), isGiven() ? 0 : 3, text -> {
+        int count = settings.value(Flag.VOTERS, isGiven() ? 0 : 3, text -> {
             int voters = (int) Values.number(text, 0, MAX_VOTERS);
             if (voters != 0 && voters % 2 == 0) {
                 throw new ConfigException("'" + text + "' is even: " + voters
@@ -171,7 +171,7 @@ final class ClusterFlags {
             }
             return voters;
         });
-        Duration replaceDeadAfter = Values.read(settings.get(Flag.REPLACE_DEAD_AFTER), Duration.ofMinutes(10), text -> {
+        Duration replaceDeadAfter = settings.value(Flag.REPLACE_DEAD_AFTER, Duration.ofMinutes(10), text -> {
             Duration time = Duration.ofSeconds(Values.seconds(text));
             if (time.compareTo(MIN_REPLACE_DEAD_AFTER) < 0) {
                 throw new ConfigException("'" + text + "' is too short: at least 3s");
@@ -182,7 +182,7 @@ final class ClusterFlags {
     }
 
     private int milliseconds(Flag flag, int defaultValue, int min) throws ConfigException {
-        return Values.read(settings.get(flag), defaultValue, text -> (int) Values.milliseconds(text, min, 50_000));
+        return settings.value(flag, defaultValue, text -> (int) Values.milliseconds(text, min, 50_000));
     }
 
     /** Parses {@code n1=http://a:2380,n2=http://b:2380}. A member with several URLs is listed once per URL. */

@@ -66,12 +66,11 @@ public final class ConfigLoader {
     }
 
     private AgentConfig load() throws ConfigException {
-        List<String> join = Values.read(settings.get(Flag.JOIN), List.of(), ConfigLoader::endpoints);
+        List<String> join = settings.value(Flag.JOIN, List.of(), ConfigLoader::endpoints);
         ConfiguredRole role = role(!join.isEmpty());
         String hostName = HostName.of(environment);
         // etcd's default is the same for all members, but --role auto finds a member again by its name.
-        String name = Values.read(
-                settings.get(Flag.NAME), role == ConfiguredRole.AUTO ? hostName : "default", ConfigLoader::name);
+        String name = settings.value(Flag.NAME, role == ConfiguredRole.AUTO ? hostName : "default", ConfigLoader::name);
         Path dataDir = dataDir(name);
         Settings.Setting listenClient = settings.get(Flag.LISTEN_CLIENT_URLS);
         List<UnixSocketUrl> sockets = Values.read(listenClient, List.of(), Values::unixSockets);
@@ -82,7 +81,7 @@ public final class ConfigLoader {
         List<HttpUrl> metrics = additionalListenUrls(
                 Flag.LISTEN_METRICS_URLS,
                 Stream.concat(listen.stream(), http.stream()).toList());
-        Set<String> hostWhitelist = Values.read(settings.get(Flag.HOST_WHITELIST), Set.of(), ConfigLoader::hosts);
+        Set<String> hostWhitelist = settings.value(Flag.HOST_WHITELIST, Set.of(), ConfigLoader::hosts);
         AgentConfig.Cluster cluster = ClusterFlags.read(settings, name, role, join, dataDir, warnings);
         AgentConfig.Listen listeners = new AgentConfig.Listen(
                 listen,
@@ -91,8 +90,8 @@ public final class ConfigLoader {
                 http,
                 metrics,
                 hostWhitelist,
-                Values.read(settings.get(Flag.GRPC_REFLECTION), false, Values::bool),
-                Values.read(settings.get(Flag.UI_WRITES), false, Values::bool));
+                settings.bool(Flag.GRPC_REFLECTION, false),
+                settings.bool(Flag.UI_WRITES, false));
         AgentConfig.Tls tls =
                 TlsFlags.read(settings, name, role, ClusterFlags.isFirstStart(dataDir), listeners, cluster, warnings);
         List<ServiceDefinition> services = ServiceFlags.read(settings, defaultAddress(advertise), warnings);
@@ -112,7 +111,7 @@ public final class ConfigLoader {
                 discovery(services),
                 AuthFlags.read(settings, warnings),
                 new AgentConfig.Log(
-                        Values.read(settings.get(Flag.LOG_OUTPUTS), List.of("stderr"), ConfigLoader::logOutputs),
+                        settings.value(Flag.LOG_OUTPUTS, List.of("stderr"), ConfigLoader::logOutputs),
                         logFormat(),
                         logLevel(),
                         warnings,
@@ -122,7 +121,7 @@ public final class ConfigLoader {
 
     /** Releases 8a8d120 and 7571685 keep the carriage return of an env file in the name of the directory that they create. */
     private Path dataDir(String name) throws ConfigException {
-        Path directory = Path.of(Values.read(settings.get(Flag.DATA_DIR), name + ".rollcall", ConfigLoader::path));
+        Path directory = Path.of(settings.value(Flag.DATA_DIR, name + ".rollcall", ConfigLoader::path));
         Settings.Setting given = settings.get(Flag.DATA_DIR);
         Path withReturn = Path.of(given == null ? name + "\r.rollcall" : given.value() + "\r");
         Settings.Setting source = given == null ? settings.get(Flag.NAME) : given;
@@ -141,20 +140,18 @@ public final class ConfigLoader {
         return new MemberConfig.Snapshots(
                 number(Flag.SNAPSHOT_COUNT, 10_000, 1, 1_000_000_000),
                 number(Flag.SNAPSHOT_CATCHUP_ENTRIES, 10_000, 0, 1_000_000_000),
-                Values.read(
-                        settings.get(Flag.SNAPSHOT_BYTES_PER_SECOND),
-                        64L << 20,
-                        text -> Values.number(text, 1 << 10, 1L << 40)));
+                settings.value(
+                        Flag.SNAPSHOT_BYTES_PER_SECOND, 64L << 20, text -> Values.number(text, 1 << 10, 1L << 40)));
     }
 
     private AgentConfig.Discovery discovery(List<ServiceDefinition> services) throws ConfigException {
         return new AgentConfig.Discovery(
                 services,
-                Values.read(settings.get(Flag.DRAIN_DELAY), Duration.ofSeconds(3), Values::duration),
-                onOff(Flag.CATALOG),
-                Values.read(settings.get(Flag.DATACENTER), "dc1", ConfigLoader::datacenter),
-                onOff(Flag.PROTECTION),
-                Values.read(settings.get(Flag.ENABLE_SCRIPT_CHECKS), false, Values::bool),
+                settings.value(Flag.DRAIN_DELAY, Duration.ofSeconds(3), Values::duration),
+                settings.bool(Flag.CATALOG, true),
+                settings.value(Flag.DATACENTER, "dc1", ConfigLoader::datacenter),
+                settings.bool(Flag.PROTECTION, true),
+                settings.bool(Flag.ENABLE_SCRIPT_CHECKS, false),
                 DnsFlags.read(settings));
     }
 
@@ -166,15 +163,10 @@ public final class ConfigLoader {
         return text;
     }
 
-    /** Reads a flag that is on by default. */
-    private boolean onOff(Flag flag) throws ConfigException {
-        return Values.read(settings.get(flag), true, Values::bool);
-    }
-
     private ConfiguredRole role(boolean hasJoin) throws ConfigException {
         ConfiguredRole defaultValue = hasJoin ? ConfiguredRole.CLIENT : ConfiguredRole.VOTER;
-        ConfiguredRole role = Values.read(
-                settings.get(Flag.ROLE),
+        ConfiguredRole role = settings.value(
+                Flag.ROLE,
                 defaultValue,
                 text -> ConfiguredRole.valueOf(
                         Values.word(text, "voter", "client", "auto").toUpperCase(Locale.ROOT)));
@@ -325,19 +317,16 @@ public final class ConfigLoader {
     }
 
     private AgentConfig.Limits limits(ConfiguredRole role, int electionMs) throws ConfigException {
-        long quota = Values.read(
-                settings.get(Flag.QUOTA_BACKEND_BYTES),
-                0L,
-                text -> Values.number(text, Long.MIN_VALUE, Long.MAX_VALUE));
+        long quota = settings.value(
+                Flag.QUOTA_BACKEND_BYTES, 0L, text -> Values.number(text, Long.MIN_VALUE, Long.MAX_VALUE));
         long quotaBytes = quota == 0 ? DEFAULT_QUOTA_BYTES : quota < 0 ? Long.MAX_VALUE : quota;
-        Duration progress =
-                Values.read(settings.get(Flag.WATCH_PROGRESS_NOTIFY_INTERVAL), Duration.ofMinutes(10), text -> {
-                    Duration interval = Values.duration(text);
-                    if (interval.compareTo(MIN_PROGRESS_INTERVAL) < 0) {
-                        throw new ConfigException("'" + text + "' is too short: at least 100ms");
-                    }
-                    return interval;
-                });
+        Duration progress = settings.value(Flag.WATCH_PROGRESS_NOTIFY_INTERVAL, Duration.ofMinutes(10), text -> {
+            Duration interval = Values.duration(text);
+            if (interval.compareTo(MIN_PROGRESS_INTERVAL) < 0) {
+                throw new ConfigException("'" + text + "' is too short: at least 100ms");
+            }
+            return interval;
+        });
         return new AgentConfig.Limits(
                 number(Flag.MAX_TXN_OPS, 128, 1, 1_000_000),
                 maxRequestBytes(role),
@@ -354,19 +343,17 @@ public final class ConfigLoader {
     }
 
     private Duration duration(Flag flag, Duration defaultValue) throws ConfigException {
-        return Values.read(settings.get(flag), defaultValue, Values::duration);
+        return settings.value(flag, defaultValue, Values::duration);
     }
 
     private int number(Flag flag, int defaultValue, long min, long max) throws ConfigException {
-        return Values.read(settings.get(flag), defaultValue, text ->
-                (int) Math.min(Values.number(text, min, max), Integer.MAX_VALUE));
+        return settings.value(
+                flag, defaultValue, text -> (int) Math.min(Values.number(text, min, max), Integer.MAX_VALUE));
     }
 
     private AutoCompaction autoCompaction() throws ConfigException {
-        String mode = Values.read(
-                settings.get(Flag.AUTO_COMPACTION_MODE),
-                "periodic",
-                text -> Values.word(text, "periodic", "revision", "0", "1"));
+        String mode = settings.value(
+                Flag.AUTO_COMPACTION_MODE, "periodic", text -> Values.word(text, "periodic", "revision", "0", "1"));
         Settings.Setting retention = settings.get(Flag.AUTO_COMPACTION_RETENTION);
         if (mode.equals("revision") || mode.equals("1")) {
             // As in etcd, the default keeps all revisions.
@@ -394,14 +381,14 @@ public final class ConfigLoader {
 
     private LogFormat logFormat() throws ConfigException {
         // console is etcd's name for the text format.
-        return Values.read(
-                settings.get(Flag.LOG_FORMAT),
+        return settings.value(
+                Flag.LOG_FORMAT,
                 LogFormat.TEXT,
                 text -> Values.word(text, "text", "json", "console").equals("json") ? LogFormat.JSON : LogFormat.TEXT);
     }
 
     private LogLevel logLevel() throws ConfigException {
-        return Values.read(settings.get(Flag.LOG_LEVEL), LogLevel.INFO, text -> {
+        return settings.value(Flag.LOG_LEVEL, LogLevel.INFO, text -> {
             String word = Values.word(text, "debug", "info", "warn", "error", "dpanic", "panic", "fatal");
             return switch (word) {
                 case "debug" -> LogLevel.DEBUG;

@@ -30,10 +30,9 @@ final class DiscoveryFlags {
         if (!token.value().matches("[^/\\s]+")) {
             throw token.wrong("is not valid: use a word without '/'");
         }
-        boolean skipVerification =
-                Values.read(settings.get(Flag.DISCOVERY_INSECURE_SKIP_TLS_VERIFY), false, Values::bool);
+        boolean skipVerification = settings.bool(Flag.DISCOVERY_INSECURE_SKIP_TLS_VERIFY, false);
         boolean encrypted = skipVerification
-                || !Values.read(settings.get(Flag.DISCOVERY_INSECURE_TRANSPORT), true, Values::bool)
+                || !settings.bool(Flag.DISCOVERY_INSECURE_TRANSPORT, true)
                 || Stream.of(Flag.DISCOVERY_CACERT, Flag.DISCOVERY_CERT).anyMatch(settings::has);
         List<String> urls = new ArrayList<>();
         for (String url : Values.list(endpoints.value())) {
@@ -48,8 +47,8 @@ final class DiscoveryFlags {
     }
 
     private static TlsCredentials credentials(Settings settings, boolean skipVerification) throws ConfigException {
-        String certificate = Values.read(settings.get(Flag.DISCOVERY_CERT), "", text -> text);
-        String key = Values.read(settings.get(Flag.DISCOVERY_KEY), "", text -> text);
+        String certificate = settings.value(Flag.DISCOVERY_CERT, "", text -> text);
+        String key = settings.value(Flag.DISCOVERY_KEY, "", text -> text);
         if (certificate.isEmpty() != key.isEmpty()) {
             throw new ConfigException("--discovery-cert and --discovery-key need each other");
         }
@@ -71,8 +70,8 @@ final class DiscoveryFlags {
     }
 
     private static AgentConfig.@Nullable Credentials user(Settings settings) throws ConfigException {
-        String user = Values.read(settings.get(Flag.DISCOVERY_USER), "", text -> text);
-        String password = Values.read(settings.get(Flag.DISCOVERY_PASSWORD), "", text -> text);
+        String user = settings.value(Flag.DISCOVERY_USER, "", text -> text);
+        String password = settings.value(Flag.DISCOVERY_PASSWORD, "", text -> text);
         if (user.isEmpty()) {
             return null;
         }

@@ -31,7 +31,7 @@ final class DnsFlags {
     private DnsFlags() {}
 
     static DnsConfig read(Settings settings) throws ConfigException {
-        List<HostPort> listen = Values.read(settings.get(Flag.DNS_LISTEN), List.of(), DnsFlags::addresses);
+        List<HostPort> listen = settings.value(Flag.DNS_LISTEN, List.of(), DnsFlags::addresses);
         Settings.Setting recursor = settings.get(Flag.DNS_RECURSOR);
         List<HostPort> recursors = Values.read(recursor, List.of(), DnsFlags::recursors);
         for (HostPort server : recursors) {
@@ -41,8 +41,8 @@ final class DnsFlags {
         }
         return new DnsConfig(
                 listen,
-                Values.read(settings.get(Flag.DNS_DOMAIN), DnsZone.DEFAULT_DOMAIN, DnsFlags::domain),
-                Values.read(settings.get(Flag.DNS_TTL), 0, DnsFlags::ttl),
+                settings.value(Flag.DNS_DOMAIN, DnsZone.DEFAULT_DOMAIN, DnsFlags::domain),
+                settings.value(Flag.DNS_TTL, 0, DnsFlags::ttl),
                 recursors);
     }
 

@@ -16,8 +16,8 @@ public record RestoreFlags(String name, Path dataDir, MemberConfig.Bootstrap boo
     /** Parses the flags with the checks of a first start. */
     public static RestoreFlags read(List<String> flags) throws ConfigException {
         Settings settings = Settings.read(flags, Map.of());
-        String name = Values.read(settings.get(Flag.NAME), "default", text -> text);
-        Path dataDir = Path.of(Values.read(settings.get(Flag.DATA_DIR), name + ".rollcall", text -> text));
+        String name = settings.value(Flag.NAME, "default", text -> text);
+        Path dataDir = Path.of(settings.value(Flag.DATA_DIR, name + ".rollcall", text -> text));
         return new RestoreFlags(name, dataDir, ClusterFlags.readNew(settings, name));
     }
 }

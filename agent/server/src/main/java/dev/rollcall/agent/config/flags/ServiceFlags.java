@@ -92,11 +92,11 @@ final class ServiceFlags {
                     .port(Values.read(port, 0, text -> (int) Values.number(text, 1, 65_535)))
                     .id(text(Flag.SERVICE_ID, null))
                     .address(text(Flag.SERVICE_ADDRESS, defaultAddress))
-                    .zone(Values.read(settings.get(Flag.SERVICE_ZONE), "", text -> text))
-                    .weight(Values.read(settings.get(Flag.SERVICE_WEIGHT), ServiceDefinition.DEFAULT_WEIGHT, text ->
+                    .zone(settings.value(Flag.SERVICE_ZONE, "", text -> text))
+                    .weight(settings.value(Flag.SERVICE_WEIGHT, ServiceDefinition.DEFAULT_WEIGHT, text ->
                             (int) Values.number(text, 1, 65_535)))
-                    .ttl(Duration.ofSeconds(Values.read(
-                            settings.get(Flag.TTL), ServiceDefinition.DEFAULT_TTL_SECONDS, Values::seconds)));
+                    .ttl(Duration.ofSeconds(
+                            settings.value(Flag.TTL, ServiceDefinition.DEFAULT_TTL_SECONDS, Values::seconds)));
             labels(service);
             checks().forEach(service::check);
             return service.build();
@@ -171,7 +171,7 @@ final class ServiceFlags {
     private List<CheckAction> withTls(List<CheckAction> actions) throws ConfigException {
         Settings.Setting caFile = settings.get(Flag.CHECK_CA_FILE);
         String authorities = caFile == null ? null : Values.read(caFile, "", Values::caFile);
-        CheckTls tls = new CheckTls(authorities, Values.read(settings.get(Flag.CHECK_TLS_VERIFY), true, Values::bool));
+        CheckTls tls = new CheckTls(authorities, settings.bool(Flag.CHECK_TLS_VERIFY, true));
         if (tls.equals(CheckTls.DEFAULT)) {
             return actions;
         }
@@ -221,11 +221,11 @@ final class ServiceFlags {
     }
 
     private Duration duration(Flag flag, Duration defaultValue) throws ConfigException {
-        return Values.read(settings.get(flag), defaultValue, Values::duration);
+        return settings.value(flag, defaultValue, Values::duration);
     }
 
     private int count(Flag flag, int defaultValue) throws ConfigException {
-        return Values.read(settings.get(flag), defaultValue, text -> (int) Values.number(text, 1, 100));
+        return settings.value(flag, defaultValue, text -> (int) Values.number(text, 1, 100));
     }
 
     /** Two instances with the same ID would overwrite each other's key. */

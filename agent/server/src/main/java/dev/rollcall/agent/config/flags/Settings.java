@@ -136,6 +136,15 @@ final class Settings {
         return given.get(flag);
     }
 
+    /** The parsed value of a flag, or the default if the flag is not set. */
+    <T> T value(Flag flag, T defaultValue, Values.Reader<T> reader) throws ConfigException {
+        return Values.read(get(flag), defaultValue, reader);
+    }
+
+    boolean bool(Flag flag, boolean defaultValue) throws ConfigException {
+        return value(flag, defaultValue, Values::bool);
+    }
+
     boolean has(Flag flag) {
         return given.containsKey(flag);
     }

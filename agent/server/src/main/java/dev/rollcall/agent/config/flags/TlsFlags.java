@@ -87,8 +87,8 @@ final class TlsFlags {
         this.settings = settings;
         this.warnings = warnings;
         this.protocols = protocols();
-        this.validity = Duration.ofDays(365
-                * Values.read(settings.get(Flag.SELF_SIGNED_CERT_VALIDITY), 1L, text -> Values.number(text, 1, 100)));
+        this.validity = Duration.ofDays(
+                365 * settings.value(Flag.SELF_SIGNED_CERT_VALIDITY, 1L, text -> Values.number(text, 1, 100)));
     }
 
     /**
@@ -278,7 +278,7 @@ final class TlsFlags {
     }
 
     private boolean isOn(Flag flag) throws ConfigException {
-        return Values.read(settings.get(flag), false, Values::bool);
+        return settings.bool(flag, false);
     }
 
     private @Nullable String file(Flag flag) {
@@ -337,10 +337,8 @@ final class TlsFlags {
     }
 
     private int version(Flag flag, int defaultValue) throws ConfigException {
-        return Values.read(
-                settings.get(flag),
-                defaultValue,
-                text -> VERSIONS.indexOf(Values.word(text, VERSIONS.toArray(String[]::new))));
+        return settings.value(
+                flag, defaultValue, text -> VERSIONS.indexOf(Values.word(text, VERSIONS.toArray(String[]::new))));
     }
 
     private static void requireSupported(List<String> suites) throws ConfigException {
