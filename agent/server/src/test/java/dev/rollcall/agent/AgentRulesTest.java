@@ -72,8 +72,6 @@ class AgentRulesTest {
     static final ArchRule MEMBER_DOES_NOT_DEPEND_ON_APIS = noClasses()
             .that()
             .resideInAnyPackage(AGENT + "member..", AGENT + "peer..")
-            .and()
-            .resideOutsideOfPackage(AGENT + "member.metrics")
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage(

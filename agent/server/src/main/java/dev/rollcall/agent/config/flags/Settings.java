@@ -106,7 +106,7 @@ final class Settings {
     private static Settings ofFile(Setting file, Settings others) throws ConfigException {
         Settings settings = new Settings();
         ConfigFile.read(Path.of(file.value()), Values.fileOfStart(file, settings.files), settings);
-        if (settings.given.isEmpty()) {
+        if (settings.given.isEmpty() && settings.ignoredFlags.isEmpty() && settings.warnings.isEmpty()) {
             settings.warnings.add(file.origin() + ": " + file.value() + " has no settings, so all have their defaults");
         }
         List<String> ignored = new ArrayList<>(others.ignoredFlags.keySet());
