@@ -255,7 +255,7 @@ public final class AgentSessions {
             return new SessionEnd(client, session).run().onSuccess(ended -> remove(session.id()));
         }
 
-        public synchronized void review(boolean poll) {
+        synchronized void review(boolean poll) {
             if (failed) {
                 var unused = end();
             }
@@ -278,7 +278,7 @@ public final class AgentSessions {
         }
 
         /** Stops renewing and observing the session. */
-        public synchronized void close() {
+        synchronized void close() {
             closed = true;
             subscriptions.forEach(Subscription::close);
             subscriptions.clear();

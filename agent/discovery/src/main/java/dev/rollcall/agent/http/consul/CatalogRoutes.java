@@ -234,7 +234,7 @@ final class CatalogRoutes {
         return catalog.all()
                 .map(this::nodesByName)
                 .otherwise(cause -> withThisAgent(new TreeMap<>()))
-                .map(SortedMap::values);
+                .map(Map::values);
     }
 
     private SortedMap<String, Node> nodesByName(Selection snapshot) {
