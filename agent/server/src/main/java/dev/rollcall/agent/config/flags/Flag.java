@@ -1,27 +1,28 @@
 package dev.rollcall.agent.config.flags;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** All flags of an agent. The parser, the help text and {@code docs/flags.md} are generated from this table. */
+/**
+ * All flags of an agent. The parser, the help text and {@code docs/flags.md} are generated from this table. The name of a
+ * constant is the name of its flag: {@code DATA_DIR} is {@code --data-dir}.
+ */
 public enum Flag {
     NAME(
             Section.AGENT,
-            "name",
             "NAME",
             "default",
             "Name of this member. Also the agent's ID, which defaults to the host name."),
     CONFIG_FILE(
             Section.AGENT,
-            "config-file",
             "FILE",
             "",
             "Configuration file in etcd's YAML format. All other flags and variables are ignored."),
     ROLE(
             Section.AGENT,
-            "role",
             "voter|client|auto",
             "client with --join, else voter",
             "voter: stores the data and votes in elections. client: forwards requests to members. auto: a client that"
@@ -29,51 +30,43 @@ public enum Flag {
             Trait.OURS),
     JOIN(
             Section.AGENT,
-            "join",
             "HOST:PORT,..",
             "",
             "Members (or etcd servers) that a client agent connects to. It discovers the other members.",
             Trait.OURS),
     LISTEN_CLIENT_URLS(
             Section.AGENT,
-            "listen-client-urls",
             "URL,..",
             "http://localhost:2379",
             "URLs to listen on for gRPC and HTTP clients; unix:///path for a unix socket, unixs:///path for one with"
                     + " TLS."),
     ADVERTISE_CLIENT_URLS(
             Section.AGENT,
-            "advertise-client-urls",
             "URL,..",
             "the listen URLs; for 0.0.0.0 this host's address",
             "Client URLs of this agent that are published to the cluster."),
     LISTEN_CLIENT_HTTP_URLS(
             Section.AGENT,
-            "listen-client-http-urls",
             "URL,..",
             "the listen URLs",
             "URLs to listen on for HTTP. If set, --listen-client-urls serve gRPC only."),
     LISTEN_METRICS_URLS(
             Section.AGENT,
-            "listen-metrics-urls",
             "URL,..",
             "",
             "Additional URLs to listen on that serve only /metrics, /health, /livez and /readyz."),
     DATA_DIR(
             Section.AGENT,
-            "data-dir",
             "DIR",
             "<name>.rollcall",
             "Data directory. A client agent creates it only for services that register themselves."),
     HOST_WHITELIST(
             Section.AGENT,
-            "host-whitelist",
             "HOST,..",
             "",
             "Additional public DNS names accepted in the Host header of HTTP requests; * for any."),
     GRPC_REFLECTION(
             Section.AGENT,
-            "grpc-reflection",
             "true|false",
             "false",
             "Serve gRPC reflection, so that tools such as grpcurl can list and call the services.",
@@ -81,7 +74,6 @@ public enum Flag {
             Trait.SWITCH),
     UI_WRITES(
             Section.AGENT,
-            "ui-writes",
             "true|false",
             "false",
             "Let the web page at /ui change keys. Users need the same permissions as with any other client.",
@@ -89,21 +81,18 @@ public enum Flag {
             Trait.SWITCH),
     CATALOG(
             Section.AGENT,
-            "catalog",
             "on|off",
             "on",
             "Allow filtered queries (?filter=). The first one builds an index in memory.",
             Trait.OURS),
     DATACENTER(
             Section.AGENT,
-            "datacenter",
             "NAME",
             "dc1",
             "Name of the datacenter in responses of the Consul API; the same on all agents of a cluster.",
             Trait.OURS),
     PROTECTION(
             Section.AGENT,
-            "protection",
             "on|off",
             "on",
             "If a service loses most of its instances at once, keep them in its endpoint list for up to 10 minutes.",
@@ -111,7 +100,6 @@ public enum Flag {
 
     DNS_LISTEN(
             Section.DNS,
-            "dns-listen",
             "HOST:PORT,..",
             "",
             "Addresses to listen on for DNS over UDP and TCP, e.g. 0.0.0.0:8600. DNS over HTTP is always available on"
@@ -119,206 +107,140 @@ public enum Flag {
             Trait.OURS),
     DNS_DOMAIN(
             Section.DNS,
-            "dns-domain",
             "DOMAIN",
             "rollcall",
             "Domain of all service names. Use consul for names that are compatible with Consul.",
             Trait.OURS),
     DNS_TTL(
             Section.DNS,
-            "dns-ttl",
             "TIME",
             "0s",
             "TTL of DNS records; at least 5s while the agent is disconnected from all members.",
             Trait.OURS),
     DNS_RECURSOR(
             Section.DNS,
-            "dns-recursor",
             "IP:PORT,..",
             "",
             "Name servers for names outside --dns-domain; without it, such queries are refused. Default port: 53.",
             Trait.OURS),
 
-    LISTEN_PEER_URLS(
-            Section.VOTER,
-            "listen-peer-urls",
-            "URL,..",
-            "this member's peer URLs",
-            "URLs to listen on for peer traffic.",
-            Trait.VOTER),
+    LISTEN_PEER_URLS(Section.VOTER, "URL,..", "this member's peer URLs", "URLs to listen on for peer traffic."),
     INITIAL_ADVERTISE_PEER_URLS(
             Section.VOTER,
-            "initial-advertise-peer-urls",
             "URL,..",
             "as in --initial-cluster, else http://localhost:2380",
-            "Peer URLs of this member that are published to the cluster. First start only.",
-            Trait.VOTER),
+            "Peer URLs of this member that are published to the cluster. First start only."),
     INITIAL_CLUSTER(
-            Section.VOTER,
-            "initial-cluster",
-            "NAME=URL,..",
-            "this member alone",
-            "All voters and their peer URLs. First start only.",
-            Trait.VOTER),
+            Section.VOTER, "NAME=URL,..", "this member alone", "All voters and their peer URLs. First start only."),
     INITIAL_CLUSTER_STATE(
             Section.VOTER,
-            "initial-cluster-state",
             "new|existing",
             "new",
-            "existing: join a running cluster to which this member was added. First start only.",
-            Trait.VOTER),
+            "existing: join a running cluster to which this member was added. First start only."),
     INITIAL_CLUSTER_TOKEN(
             Section.VOTER,
-            "initial-cluster-token",
             "TOKEN",
             "etcd-cluster",
-            "Token that distinguishes clusters with the same URLs. First start only.",
-            Trait.VOTER),
+            "Token that distinguishes clusters with the same URLs. First start only."),
     DISCOVERY_ENDPOINTS(
             Section.VOTER,
-            "discovery-endpoints",
             "URL,..",
             "",
             "An etcd or Rollcall cluster in which the voters of a new cluster find each other, instead of --initial-cluster."
-                    + " First start only.",
-            Trait.VOTER),
+                    + " First start only."),
     DISCOVERY_TOKEN(
             Section.VOTER,
-            "discovery-token",
             "TOKEN",
             "",
-            "Name of the new cluster there. The key /_etcd/registry/TOKEN/_config/size holds its number of voters.",
-            Trait.VOTER),
+            "Name of the new cluster there. The key /_etcd/registry/TOKEN/_config/size holds its number of voters."),
     DISCOVERY_CACERT(
             Section.VOTER,
-            "discovery-cacert",
             "FILE",
             "the system's",
-            "CA certificates that the servers in --discovery-endpoints are verified with.",
-            Trait.VOTER),
-    DISCOVERY_CERT(
-            Section.VOTER, "discovery-cert", "FILE", "", "Client certificate for --discovery-endpoints.", Trait.VOTER),
-    DISCOVERY_KEY(Section.VOTER, "discovery-key", "FILE", "", "Private key of --discovery-cert.", Trait.VOTER),
+            "CA certificates that the servers in --discovery-endpoints are verified with."),
+    DISCOVERY_CERT(Section.VOTER, "FILE", "", "Client certificate for --discovery-endpoints."),
+    DISCOVERY_KEY(Section.VOTER, "FILE", "", "Private key of --discovery-cert."),
     DISCOVERY_INSECURE_TRANSPORT(
             Section.VOTER,
-            "discovery-insecure-transport",
             "true|false",
             "true",
             "Use no TLS for --discovery-endpoints without a scheme, unless a certificate is given.",
-            Trait.VOTER,
             Trait.SWITCH),
     DISCOVERY_INSECURE_SKIP_TLS_VERIFY(
             Section.VOTER,
-            "discovery-insecure-skip-tls-verify",
             "true|false",
             "false",
             "Accept any certificate of --discovery-endpoints. For tests only.",
-            Trait.VOTER,
             Trait.SWITCH),
-    DISCOVERY_USER(
-            Section.VOTER, "discovery-user", "NAME[:PASSWORD]", "", "User for --discovery-endpoints.", Trait.VOTER),
+    DISCOVERY_USER(Section.VOTER, "NAME[:PASSWORD]", "", "User for --discovery-endpoints."),
     DISCOVERY_PASSWORD(
             Section.VOTER,
-            "discovery-password",
             "PASSWORD",
             "",
-            "Password of --discovery-user. Other users of this host can read flags, so prefer the variable.",
-            Trait.VOTER),
+            "Password of --discovery-user. Other users of this host can read flags, so prefer the variable."),
     FORCE_NEW_CLUSTER(
             Section.VOTER,
-            "force-new-cluster",
             "true|false",
             "false",
             "Disaster recovery: start as a single-member cluster with the existing data and remove all other members."
                     + " Use it for one start.",
-            Trait.VOTER,
             Trait.SWITCH),
     STRICT_RECONFIG_CHECK(
             Section.VOTER,
-            "strict-reconfig-check",
             "true|false",
             "true",
             "Reject membership changes that would cause a loss of quorum. The leader's setting applies.",
-            Trait.VOTER,
             Trait.SWITCH),
     VOTERS(
             Section.VOTER,
-            "voters",
             "N",
             "0 with --initial-cluster, else 3",
             "Number of voters that the leader keeps, with agents in --role auto; 0 disables it. An odd number. The"
                     + " leader's setting applies.",
-            Trait.VOTER,
             Trait.OURS),
     REPLACE_DEAD_AFTER(
             Section.VOTER,
-            "replace-dead-after",
             "TIME",
             "10m",
             "Time after which --voters replaces an unreachable voter; at least 3s. An election restarts it.",
-            Trait.VOTER,
             Trait.OURS),
-    HEARTBEAT_INTERVAL(
-            Section.VOTER,
-            "heartbeat-interval",
-            "MS",
-            "100",
-            "Time between a leader's heartbeats, in milliseconds.",
-            Trait.VOTER),
+    HEARTBEAT_INTERVAL(Section.VOTER, "MS", "100", "Time between a leader's heartbeats, in milliseconds."),
     ELECTION_TIMEOUT(
             Section.VOTER,
-            "election-timeout",
             "MS",
             "1000",
-            "Election timeout in milliseconds; at least 5 heartbeat intervals, at most 50000.",
-            Trait.VOTER),
+            "Election timeout in milliseconds; at least 5 heartbeat intervals, at most 50000."),
     QUOTA_BACKEND_BYTES(
             Section.VOTER,
-            "quota-backend-bytes",
             "BYTES",
             "0",
-            "Size of the state file that raises the NOSPACE alarm. 0: 2 GiB; negative: no quota.",
-            Trait.VOTER),
+            "Size of the state file that raises the NOSPACE alarm. 0: 2 GiB; negative: no quota."),
     SNAPSHOT_COUNT(
             Section.VOTER,
-            "snapshot-count",
             "N",
             "10000",
-            "Log entries between two checkpoints of the state file. A checkpoint allows the log to be truncated.",
-            Trait.VOTER),
+            "Log entries between two checkpoints of the state file. A checkpoint allows the log to be truncated."),
     SNAPSHOT_CATCHUP_ENTRIES(
-            Section.VOTER,
-            "snapshot-catchup-entries",
-            "N",
-            "10000",
-            "Log entries kept after a checkpoint for slow followers; at most 512 MiB.",
-            Trait.VOTER),
+            Section.VOTER, "N", "10000", "Log entries kept after a checkpoint for slow followers; at most 512 MiB."),
     SNAPSHOT_BYTES_PER_SECOND(
             Section.VOTER,
-            "snapshot-bytes-per-second",
             "BYTES",
             "67108864",
             "Maximum rate at which the leader sends snapshots to followers.",
-            Trait.VOTER,
             Trait.OURS),
     AUTO_COMPACTION_MODE(
             Section.VOTER,
-            "auto-compaction-mode",
             "periodic|revision",
             "periodic",
-            "Whether --auto-compaction-retention is a time or a number of revisions.",
-            Trait.VOTER),
+            "Whether --auto-compaction-retention is a time or a number of revisions."),
     AUTO_COMPACTION_RETENTION(
             Section.VOTER,
-            "auto-compaction-retention",
             "TIME|COUNT",
             "1h",
-            "History to keep. A number without a unit means hours in periodic mode; 0 disables compaction.",
-            Trait.VOTER),
+            "History to keep. A number without a unit means hours in periodic mode; 0 disables compaction."),
 
     CERTS_DIR(
             Section.TLS,
-            "certs-dir",
             "DIR",
             "",
             "Directory that 'rollcall certs init' created: the default of all certificate files below. Clients and"
@@ -327,121 +249,73 @@ public enum Flag {
             Trait.OURS),
     CERT_FILE(
             Section.TLS,
-            "cert-file",
             "FILE",
             "",
             "Certificate of the client port in PEM, followed by intermediate certificates. For https:// URLs."),
-    KEY_FILE(Section.TLS, "key-file", "FILE", "", "Private key of --cert-file."),
+    KEY_FILE(Section.TLS, "FILE", "", "Private key of --cert-file."),
     TRUSTED_CA_FILE(
             Section.TLS,
-            "trusted-ca-file",
             "FILE",
             "the system's CA certificates",
             "CA certificates that client certificates are verified with. If set, clients need a certificate."),
     CLIENT_CERT_AUTH(
             Section.TLS,
-            "client-cert-auth",
             "",
             "false",
             "Clients need a certificate. With authentication, its common name is the name of the user.",
             Trait.SWITCH),
     CLIENT_CERT_ALLOWED_CN(
-            Section.TLS,
-            "client-cert-allowed-cn",
-            "NAME,..",
-            "",
-            "Common names of client certificates that are accepted.",
-            Trait.OURS),
+            Section.TLS, "NAME,..", "", "Common names of client certificates that are accepted.", Trait.OURS),
     CLIENT_CERT_ALLOWED_HOSTNAME(
             Section.TLS,
-            "client-cert-allowed-hostname",
             "HOST,..",
             "",
             "Client certificates have to be valid for one of these host names or IP addresses."),
-    CLIENT_CRL_FILE(
-            Section.TLS, "client-crl-file", "FILE", "", "Revocation list for client certificates, in PEM or DER."),
-    CLIENT_CERT_FILE(
-            Section.TLS,
-            "client-cert-file",
-            "FILE",
-            "--cert-file",
-            "Certificate for connections to the client port of members."),
-    CLIENT_KEY_FILE(Section.TLS, "client-key-file", "FILE", "--key-file", "Private key of --client-cert-file."),
+    CLIENT_CRL_FILE(Section.TLS, "FILE", "", "Revocation list for client certificates, in PEM or DER."),
+    CLIENT_CERT_FILE(Section.TLS, "FILE", "--cert-file", "Certificate for connections to the client port of members."),
+    CLIENT_KEY_FILE(Section.TLS, "FILE", "--key-file", "Private key of --client-cert-file."),
     JOIN_CA_FILE(
             Section.TLS,
-            "join-ca-file",
             "FILE",
             "the system's CA certificates",
             "CA certificates that the members in --join are verified with.",
             Trait.OURS),
     AUTO_TLS(
             Section.TLS,
-            "auto-tls",
             "",
             "false",
             "Serve TLS with a certificate that the agent creates at each start and that clients cannot verify.",
             Trait.SWITCH),
     PEER_CERT_FILE(
             Section.TLS,
-            "peer-cert-file",
             "FILE",
             "",
             "Certificate of the peer port, also used to connect to other members. For https:// URLs.",
             Trait.VOTER),
-    PEER_KEY_FILE(Section.TLS, "peer-key-file", "FILE", "", "Private key of --peer-cert-file.", Trait.VOTER),
+    PEER_KEY_FILE(Section.TLS, "FILE", "", "Private key of --peer-cert-file.", Trait.VOTER),
     PEER_TRUSTED_CA_FILE(
             Section.TLS,
-            "peer-trusted-ca-file",
             "FILE",
             "the system's CA certificates",
             "CA certificates that other members are verified with. If set, connecting members need a certificate.",
             Trait.VOTER),
     PEER_CLIENT_CERT_AUTH(
-            Section.TLS,
-            "peer-client-cert-auth",
-            "",
-            "false",
-            "Connecting members need a certificate.",
-            Trait.VOTER,
-            Trait.SWITCH),
+            Section.TLS, "", "false", "Connecting members need a certificate.", Trait.VOTER, Trait.SWITCH),
     PEER_CERT_ALLOWED_CN(
-            Section.TLS,
-            "peer-cert-allowed-cn",
-            "NAME,..",
-            "",
-            "Common names of members' certificates that are accepted.",
-            Trait.VOTER),
+            Section.TLS, "NAME,..", "", "Common names of members' certificates that are accepted.", Trait.VOTER),
     PEER_CERT_ALLOWED_HOSTNAME(
             Section.TLS,
-            "peer-cert-allowed-hostname",
             "HOST,..",
             "",
             "Members' certificates have to be valid for one of these host names or IP addresses.",
             Trait.VOTER),
-    PEER_CRL_FILE(
-            Section.TLS,
-            "peer-crl-file",
-            "FILE",
-            "",
-            "Revocation list for members' certificates, in PEM or DER.",
-            Trait.VOTER),
+    PEER_CRL_FILE(Section.TLS, "FILE", "", "Revocation list for members' certificates, in PEM or DER.", Trait.VOTER),
     PEER_CLIENT_CERT_FILE(
-            Section.TLS,
-            "peer-client-cert-file",
-            "FILE",
-            "--peer-cert-file",
-            "Certificate for connections to other members.",
-            Trait.VOTER),
+            Section.TLS, "FILE", "--peer-cert-file", "Certificate for connections to other members.", Trait.VOTER),
     PEER_CLIENT_KEY_FILE(
-            Section.TLS,
-            "peer-client-key-file",
-            "FILE",
-            "--peer-key-file",
-            "Private key of --peer-client-cert-file.",
-            Trait.VOTER),
+            Section.TLS, "FILE", "--peer-key-file", "Private key of --peer-client-cert-file.", Trait.VOTER),
     PEER_SKIP_CLIENT_SAN_VERIFICATION(
             Section.TLS,
-            "peer-skip-client-san-verification",
             "",
             "false",
             "Do not compare the address of a connecting member with the names in its certificate.",
@@ -449,7 +323,6 @@ public enum Flag {
             Trait.SWITCH),
     PEER_AUTO_TLS(
             Section.TLS,
-            "peer-auto-tls",
             "",
             "false",
             "Encrypt peer traffic with a certificate that the agent creates at each start. Members are not verified.",
@@ -457,118 +330,75 @@ public enum Flag {
             Trait.SWITCH),
     SELF_SIGNED_CERT_VALIDITY(
             Section.TLS,
-            "self-signed-cert-validity",
             "YEARS",
             "1",
             "Validity of the certificates of --auto-tls and --peer-auto-tls. A running agent replaces them in time."),
     CIPHER_SUITES(
-            Section.TLS,
-            "cipher-suites",
-            "NAME,..",
-            "OpenSSL's",
-            "Cipher suites of TLS 1.2. Those of TLS 1.3 are always available."),
-    TLS_MIN_VERSION(Section.TLS, "tls-min-version", "TLS1.2|TLS1.3", "TLS1.2", "Minimum version of TLS."),
-    TLS_MAX_VERSION(Section.TLS, "tls-max-version", "TLS1.2|TLS1.3", "TLS1.3", "Maximum version of TLS."),
+            Section.TLS, "NAME,..", "OpenSSL's", "Cipher suites of TLS 1.2. Those of TLS 1.3 are always available."),
+    TLS_MIN_VERSION(Section.TLS, "TLS1.2|TLS1.3", "TLS1.2", "Minimum version of TLS."),
+    TLS_MAX_VERSION(Section.TLS, "TLS1.2|TLS1.3", "TLS1.3", "Maximum version of TLS."),
 
     MAX_TXN_OPS(
-            Section.LIMITS,
-            "max-txn-ops",
-            "N",
-            "128",
-            "Maximum number of operations in each branch of a transaction.",
-            Trait.VOTER),
+            Section.LIMITS, "N", "128", "Maximum number of operations in each branch of a transaction.", Trait.VOTER),
     MAX_REQUEST_BYTES(
             Section.LIMITS,
-            "max-request-bytes",
             "BYTES",
             "1572864",
             "Maximum size of a client request. A value that is too large for the heap of a voter is reduced with a warning."),
     MAX_CONCURRENT_STREAMS(
-            Section.LIMITS,
-            "max-concurrent-streams",
-            "N",
-            "20000",
-            "Maximum number of concurrent gRPC streams per client connection."),
+            Section.LIMITS, "N", "20000", "Maximum number of concurrent gRPC streams per client connection."),
     GRPC_KEEPALIVE_MIN_TIME(
             Section.LIMITS,
-            "grpc-keepalive-min-time",
             "TIME",
             "5s",
             "Minimum time between keepalive pings of a gRPC client with open calls. Clients that ping more often are"
                     + " disconnected."),
     GRPC_KEEPALIVE_INTERVAL(
-            Section.LIMITS,
-            "grpc-keepalive-interval",
-            "TIME",
-            "2h",
-            "Idle time after which the server pings an HTTP/2 client; 0 disables pings."),
+            Section.LIMITS, "TIME", "2h", "Idle time after which the server pings an HTTP/2 client; 0 disables pings."),
     GRPC_KEEPALIVE_TIMEOUT(
             Section.LIMITS,
-            "grpc-keepalive-timeout",
             "TIME",
             "20s",
             "Time to wait for the response to that ping before the connection is closed."),
     MAX_LEARNERS(
             Section.LIMITS,
-            "max-learners",
             "N",
             "1",
             "Maximum number of learners in the cluster. The leader's setting applies.",
             Trait.VOTER),
     WATCH_PROGRESS_NOTIFY_INTERVAL(
             Section.LIMITS,
-            "watch-progress-notify-interval",
             "TIME",
             "10m",
             "Time between progress notifications of an idle watch; at least 100ms.",
             Trait.VOTER),
 
-    SERVICE(
-            Section.SERVICE,
-            "service",
-            "NAME",
-            "",
-            "Name of a service to register. The flags below describe it.",
-            Trait.APP) {
+    SERVICE(Section.SERVICE, "NAME", "", "Name of a service to register. The flags below describe it.", Trait.APP) {
         @Override
         public String environment() {
             return "APP_NAME";
         }
     },
-    SERVICE_PORT(Section.SERVICE, "service-port", "PORT", "", "Port of the service.", Trait.APP),
+    SERVICE_PORT(Section.SERVICE, "PORT", "", "Port of the service.", Trait.APP),
     SERVICE_ID(
-            Section.SERVICE,
-            "service-id",
-            "ID",
-            "<service>-<address>-<port>",
-            "Instance ID, unique within the service.",
-            Trait.APP),
+            Section.SERVICE, "ID", "<service>-<address>-<port>", "Instance ID, unique within the service.", Trait.APP),
     SERVICE_ADDRESS(
             Section.SERVICE,
-            "service-address",
             "HOST",
             "this host's address on the route to the members",
             "Address of the service. The default is updated when the host's address changes.",
             Trait.APP),
-    SERVICE_TAG(Section.SERVICE, "service-tag", "TAG", "", "Tag of the instance.", Trait.APP, Trait.REPEATED) {
+    SERVICE_TAG(Section.SERVICE, "TAG", "", "Tag of the instance.", Trait.APP, Trait.REPEATED) {
         @Override
         public String environment() {
             return "APP_TAGS";
         }
     },
-    SERVICE_META(
-            Section.SERVICE, "service-meta", "K=V", "", "Metadata entry of the instance.", Trait.APP, Trait.REPEATED),
-    SERVICE_ZONE(Section.SERVICE, "service-zone", "ZONE", "", "Zone of the instance.", Trait.APP),
-    SERVICE_WEIGHT(
-            Section.SERVICE,
-            "service-weight",
-            "N",
-            "100",
-            "Load-balancing weight, relative to the other instances.",
-            Trait.APP),
+    SERVICE_META(Section.SERVICE, "K=V", "", "Metadata entry of the instance.", Trait.APP, Trait.REPEATED),
+    SERVICE_ZONE(Section.SERVICE, "ZONE", "", "Zone of the instance.", Trait.APP),
+    SERVICE_WEIGHT(Section.SERVICE, "N", "100", "Load-balancing weight, relative to the other instances.", Trait.APP),
     CHECK(
             Section.SERVICE,
-            "check",
             "URL",
             "TCP on the port",
             "Health check: http://.., https://.., tcp://host:port, tls://host:port, grpc://host:port/service,"
@@ -576,24 +406,21 @@ public enum Flag {
                     + " a program is only a warning; 2 or more fails.",
             Trait.APP,
             Trait.REPEATED),
-    CHECK_INTERVAL(Section.SERVICE, "check-interval", "TIME", "2s", "Time between checks.", Trait.APP),
+    CHECK_INTERVAL(Section.SERVICE, "TIME", "2s", "Time between checks.", Trait.APP),
     CHECK_TIMEOUT(
             Section.SERVICE,
-            "check-timeout",
             "TIME",
             "1s",
             "Time after which a check without a response fails; 10s for commands.",
             Trait.APP),
     CHECK_RISE(
             Section.SERVICE,
-            "check-rise",
             "N",
             "2",
             "Consecutive successful checks before a critical instance becomes passing.",
             Trait.APP),
     CHECK_FALL(
             Section.SERVICE,
-            "check-fall",
             "N",
             "3",
             "Consecutive failed checks before a passing instance becomes critical. Without this flag, one refused connection is"
@@ -601,51 +428,39 @@ public enum Flag {
             Trait.APP),
     CHECK_CA_FILE(
             Section.SERVICE,
-            "check-ca-file",
             "FILE",
             "the system's CA certificates",
             "PEM file of CA certificates that checks with TLS trust. Reloaded when it changes.",
             Trait.APP),
     CHECK_TLS_VERIFY(
             Section.SERVICE,
-            "check-tls-verify",
             "true|false",
             "true",
             "Verify the server certificate of checks with TLS.",
             Trait.APP,
             Trait.SWITCH),
     CHECK_HEADER(
-            Section.SERVICE,
-            "check-header",
-            "'NAME: VALUE'",
-            "",
-            "Header of the requests of HTTP checks.",
-            Trait.APP,
-            Trait.REPEATED),
+            Section.SERVICE, "'NAME: VALUE'", "", "Header of the requests of HTTP checks.", Trait.APP, Trait.REPEATED),
     CHECK_STATUS(
             Section.SERVICE,
-            "check-status",
             "CODE,..",
             "200-299",
             "Status codes for which HTTP checks pass, e.g. 200,204. 429 is a warning unless listed.",
             Trait.APP),
     TTL(
             Section.SERVICE,
-            "ttl",
             "TIME",
             "10s",
             "Lease TTL: time after which the registration of a failed agent expires. Whole seconds, at least 2.",
             Trait.APP),
     SERVICES_FILE(
             Section.SERVICE,
-            "services-file",
             "FILE",
             "",
             "YAML file that lists the services to register, instead of --service.",
             Trait.OURS),
     ENABLE_SCRIPT_CHECKS(
             Section.SERVICE,
-            "enable-script-checks",
             "",
             "false",
             "Accept command checks from services that register themselves. Every client that reaches the client port"
@@ -654,7 +469,6 @@ public enum Flag {
             Trait.SWITCH),
     DRAIN_DELAY(
             Section.SERVICE,
-            "drain-delay",
             "TIME",
             "3s",
             "Time to wait after draining an instance, so that clients stop using it before it stops.",
@@ -662,28 +476,20 @@ public enum Flag {
 
     AUTH_TOKEN(
             Section.AUTH,
-            "auth-token",
             "simple|jwt,OPTION=..",
             "simple",
             "Type of the tokens of users. jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m for JSON Web Tokens.",
             Trait.VOTER),
     AUTH_TOKEN_TTL(
-            Section.AUTH,
-            "auth-token-ttl",
-            "SECONDS",
-            "300",
-            "Time after which a simple token expires that is not used.",
-            Trait.VOTER),
+            Section.AUTH, "SECONDS", "300", "Time after which a simple token expires that is not used.", Trait.VOTER),
     BCRYPT_COST(
             Section.AUTH,
-            "bcrypt-cost",
             "N",
             "10",
             "Cost of password hashes, 4 to 31. Each step doubles the time of a login.",
             Trait.VOTER),
     AGENT_USER(
             Section.AUTH,
-            "agent-user",
             "NAME",
             "",
             "User of this agent while authentication is enabled. Needs permission to read and write keys from"
@@ -691,14 +497,12 @@ public enum Flag {
             Trait.OURS),
     AGENT_PASSWORD_FILE(
             Section.AUTH,
-            "agent-password-file",
             "FILE",
             "",
             "File whose first line is the password of --agent-user. Reloaded when it changes.",
             Trait.OURS),
     READ_USER(
             Section.AUTH,
-            "read-user",
             "NAME",
             "",
             "User that serves lookups over HTTP and DNS, and Consul's key-value API, while authentication is enabled."
@@ -706,7 +510,6 @@ public enum Flag {
             Trait.OURS),
     READ_PASSWORD_FILE(
             Section.AUTH,
-            "read-password-file",
             "FILE",
             "",
             "File whose first line is the password of --read-user. Reloaded when it changes.",
@@ -714,17 +517,11 @@ public enum Flag {
 
     LOG_OUTPUTS(
             Section.LOGGING,
-            "log-outputs",
             "OUTPUT,..",
             "stderr",
             "Log destinations: stderr, stdout or file names. Files are appended to."),
-    LOG_FORMAT(
-            Section.LOGGING,
-            "log-format",
-            "text|json",
-            "text",
-            "Format of log lines; json writes one object per line."),
-    LOG_LEVEL(Section.LOGGING, "log-level", "LEVEL", "info", "Minimum level of log lines: debug, info, warn or error.");
+    LOG_FORMAT(Section.LOGGING, "text|json", "text", "Format of log lines; json writes one object per line."),
+    LOG_LEVEL(Section.LOGGING, "LEVEL", "info", "Minimum level of log lines: debug, info, warn or error.");
 
     /** Section of the help text. */
     public enum Section {
@@ -751,7 +548,7 @@ public enum Flag {
     private enum Trait {
         /** Not an etcd flag: has no {@code ETCD_} variable. */
         OURS,
-        /** An etcd flag that has no effect without a store. */
+        /** An etcd flag that has no effect without a store. All flags of {@link Section#VOTER} have this trait. */
         VOTER,
         /** Describes the service of {@code --service}. Its variable starts with {@code ROLLCALL_APP_}. */
         APP,
@@ -774,26 +571,18 @@ public enum Flag {
     private final boolean repeated;
     private final boolean bool;
 
-    Flag(Section section, String flag, String placeholder, String defaultText, String meaning, Trait... traits) {
+    Flag(Section section, String placeholder, String defaultText, String meaning, Trait... traits) {
         this.section = section;
-        this.flag = flag;
+        this.flag = name().toLowerCase(Locale.ROOT).replace('_', '-');
         this.placeholder = placeholder;
         this.defaultText = defaultText;
         this.meaning = meaning;
-        this.voterOnly = has(traits, Trait.VOTER);
-        this.ofService = has(traits, Trait.APP);
-        this.repeated = has(traits, Trait.REPEATED);
-        this.bool = has(traits, Trait.SWITCH);
-        this.etcd = !ofService && !has(traits, Trait.OURS);
-    }
-
-    private static boolean has(Trait[] traits, Trait wanted) {
-        for (Trait trait : traits) {
-            if (trait == wanted) {
-                return true;
-            }
-        }
-        return false;
+        List<Trait> given = List.of(traits);
+        this.voterOnly = section == Section.VOTER || given.contains(Trait.VOTER);
+        this.ofService = given.contains(Trait.APP);
+        this.repeated = given.contains(Trait.REPEATED);
+        this.bool = given.contains(Trait.SWITCH);
+        this.etcd = !ofService && !given.contains(Trait.OURS);
     }
 
     private static Map<String, Flag> byName() {
