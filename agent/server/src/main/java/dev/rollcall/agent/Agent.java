@@ -14,7 +14,6 @@ import dev.rollcall.agent.etcd.rpc.EtcdGrpcService;
 import dev.rollcall.agent.grpc.ClientConnections;
 import dev.rollcall.agent.grpc.ClientMemoryLimiter;
 import dev.rollcall.agent.grpc.ReadinessGate;
-import dev.rollcall.agent.grpc.ServerTls;
 import dev.rollcall.agent.grpc.ServerTransport;
 import dev.rollcall.agent.http.BackendHealth;
 import dev.rollcall.agent.http.DiagnosticsRoutes;
@@ -36,8 +35,6 @@ import dev.rollcall.agent.runtime.IdleCheck;
 import dev.rollcall.agent.runtime.ShutdownSteps;
 import dev.rollcall.agent.runtime.ShutdownSteps.Step;
 import dev.rollcall.agent.runtime.SystemdNotifier;
-import dev.rollcall.agent.tls.CertificateNames;
-import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.sqlite.AddressFile;
@@ -48,17 +45,11 @@ import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.http.HttpServerRequest;
-import io.vertx.core.net.SocketAddress;
 import io.vertx.ext.web.Router;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
-import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -97,7 +88,7 @@ public final class Agent {
     private final CountDownLatch removed = new CountDownLatch(1);
     private volatile Handler<HttpServerRequest> httpHandler;
     private volatile Handler<HttpServerRequest> probeHandler;
-    private final List<ClientPorts> ports;
+    private final ClientPorts ports;
     private final DnsServer dns;
     private final List<String> ownAddresses;
     private final WebPageRoutes page;
@@ -155,81 +146,29 @@ public final class Agent {
         });
         this.probeHandler = httpHandler;
         this.ownAddresses = Discovery.ownAddresses(config);
-        this.ports = ports(connections);
+        this.ports = new ClientPorts(vertx, config, loops, connections);
+        addPorts();
         new CertificateRefresh(vertx, config).start(metrics);
         this.dns = new DnsServer(config.discovery().dns(), metrics);
     }
 
-    private List<ClientPorts> ports(ClientConnections connections) {
+    private void addPorts() {
         AgentConfig.Listen listen = config.listen();
         Handler<HttpServerRequest> http = request -> httpHandler.handle(request);
-        List<ClientPorts> all = new ArrayList<>();
         Handler<HttpServerRequest> clients = listen.httpUrls().isEmpty() ? http : Agent::refuseHttp;
-        addPorts(all, connections, Flag.LISTEN_CLIENT_URLS, listen.clientUrls(), gate, clients);
-        for (boolean tls : List.of(false, true)) {
-            List<SocketAddress> sockets = listen.clientSockets().stream()
-                    .filter(socket -> socket.tls() == tls)
-                    .map(socket -> SocketAddress.domainSocketAddress(socket.path()))
-                    .toList();
-            ServerTls encryption = tls && !sockets.isEmpty() ? tls(false) : null;
-            all.add(new ClientPorts(
-                    vertx, config, Flag.LISTEN_CLIENT_URLS, sockets, encryption, loops, connections, gate, clients));
-        }
-        addPorts(all, connections, Flag.LISTEN_CLIENT_HTTP_URLS, listen.httpUrls(), null, http);
-        addPorts(
-                all,
-                connections,
-                Flag.LISTEN_METRICS_URLS,
-                listen.metricsUrls(),
-                null,
-                request -> probeHandler.handle(request));
-        return List.copyOf(all);
-    }
-
-    /** Adds the ports of one flag. An address that is given as http and as https serves both. */
-    private void addPorts(
-            List<ClientPorts> all,
-            ClientConnections connections,
-            Flag flag,
-            List<HttpUrl> urls,
-            @Nullable ReadinessGate grpc,
-            Handler<HttpServerRequest> http) {
-        Map<SocketAddress, Set<Boolean>> encryption = new LinkedHashMap<>();
-        for (HttpUrl url : urls) {
-            SocketAddress address = SocketAddress.inetSocketAddress(url.port(), url.host());
-            encryption
-                    .computeIfAbsent(
-                            flag == Flag.LISTEN_CLIENT_URLS ? replaceLostAddress(address) : address,
-                            at -> new HashSet<>())
-                    .add(url.tls());
-        }
-        for (Set<Boolean> served : List.of(Set.of(false), Set.of(true), Set.of(false, true))) {
-            List<SocketAddress> addresses = encryption.entrySet().stream()
-                    .filter(address -> address.getValue().equals(served))
-                    .map(Map.Entry::getKey)
-                    .toList();
-            ServerTls tls = served.contains(true) && !addresses.isEmpty() ? tls(served.contains(false)) : null;
-            all.add(new ClientPorts(vertx, config, flag, addresses, tls, loops, connections, grpc, http));
-        }
-    }
-
-    private ServerTls tls(boolean plainText) {
-        TlsCredentials credentials = config.tls().clients();
-        if (credentials == null) {
-            throw new StartException("an https URL needs --" + Flag.CERT_FILE.flag());
-        }
-        return new ServerTls(
-                credentials::serverContext,
-                plainText,
-                certificate -> config.tls().userNames() ? CertificateNames.commonName(certificate) : null,
-                ServerTls.HANDSHAKE_TIMEOUT_MS);
+        List<HttpUrl> clientUrls =
+                listen.clientUrls().stream().map(this::replaceLostAddress).toList();
+        ports.add(Flag.LISTEN_CLIENT_URLS, clientUrls, gate, clients);
+        ports.addSockets(gate, clients);
+        ports.add(Flag.LISTEN_CLIENT_HTTP_URLS, listen.httpUrls(), null, http);
+        ports.add(Flag.LISTEN_METRICS_URLS, listen.metricsUrls(), null, request -> probeHandler.handle(request));
     }
 
     /**
      * Replaces a listen address that this host has lost since an earlier start. An address that it never had is a
      * configuration error.
      */
-    private SocketAddress replaceLostAddress(SocketAddress given) {
+    private HttpUrl replaceLostAddress(HttpUrl given) {
         if (config.identity().role() == ConfiguredRole.CLIENT || !HostAddress.isUnassigned(given.host())) {
             return given;
         }
@@ -241,7 +180,7 @@ public final class Agent {
                             "listen address {} is no longer assigned to this host, listening on {} instead",
                             given.host(),
                             address);
-                    return SocketAddress.inetSocketAddress(given.port(), address);
+                    return given.withHost(address);
                 })
                 .orElse(given);
     }
@@ -277,7 +216,7 @@ public final class Agent {
     private void addressChanged(Discovery discovery, @Nullable String address) {
         discovery.addressChanged(address);
         if (address != null && !HostAddress.isLoopback(address)) {
-            ports.forEach(port -> port.addressChanged(address));
+            ports.addressChanged(address);
         }
     }
 
@@ -348,7 +287,7 @@ public final class Agent {
     }
 
     private void start() {
-        ports.forEach(port -> await(port.open()));
+        ports.open(Agent::await);
         await(dns.open());
         long progressTimer = vertx.setPeriodic(PROGRESS_MS, id -> reportProgress());
         Components created = recover();
@@ -444,9 +383,7 @@ public final class Agent {
         // After the services of this agent, so that their end is recorded.
         steps.await(Step.HISTORY, created.discovery().history().stop());
         steps.await(Step.CALLS, connections.drain());
-        steps.await(
-                Step.PORTS,
-                Future.join(Future.join(ports.stream().map(ClientPorts::close).toList()), dns.close()));
+        steps.await(Step.PORTS, Future.join(ports.close(), dns.close()));
         steps.run(Step.STORE, () -> {
             created.discovery().close();
             created.role().stop();

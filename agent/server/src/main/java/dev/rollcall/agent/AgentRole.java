@@ -64,6 +64,7 @@ interface AgentRole extends BackendHealth.Role {
     String storeAdvice();
 
     /** The member that a client agent uses; null on a voter and while there is none. */
-    @Nullable
-    String upstream();
+    default @Nullable String upstream() {
+        return null;
+    }
 }

@@ -358,15 +358,15 @@ final class AutoRole implements AgentRole {
         return future.toCompletionStage().toCompletableFuture().get(TIMEOUT_S, TimeUnit.SECONDS);
     }
 
-    /** The member with a vote, else null. */
-    private @Nullable VoterRole voter() {
+    /** The role that serves new calls: the member if it has a vote, else the client. */
+    private AgentRole current() {
         VoterRole own = member;
-        return own != null && own.isVoter() ? own : null;
+        return own != null && own.isVoter() ? own : client;
     }
 
     @Override
     public boolean holdsStore() {
-        return voter() != null;
+        return current() instanceof VoterRole;
     }
 
     @Override
@@ -401,8 +401,7 @@ final class AutoRole implements AgentRole {
 
     @Override
     public Future<Long> dataAgeMs() {
-        VoterRole voter = voter();
-        return voter == null ? client.dataAgeMs() : voter.dataAgeMs();
+        return current().dataAgeMs();
     }
 
     @Override
@@ -456,18 +455,16 @@ final class AutoRole implements AgentRole {
 
     @Override
     public Map<String, String> missingMembers() {
-        VoterRole voter = voter();
-        return voter == null ? Map.of() : voter.missingMembers();
+        return current().missingMembers();
     }
 
     @Override
     public String storeAdvice() {
-        VoterRole voter = voter();
-        return voter == null ? client.storeAdvice() : voter.storeAdvice();
+        return current().storeAdvice();
     }
 
     @Override
     public @Nullable String upstream() {
-        return voter() == null ? client.upstream() : null;
+        return current().upstream();
     }
 }

@@ -1,30 +1,35 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.flags.Flag;
 import dev.rollcall.agent.grpc.ClientConnections;
-import dev.rollcall.agent.grpc.ConnectionLimits;
 import dev.rollcall.agent.grpc.GrpcServer;
-import dev.rollcall.agent.grpc.KeepaliveTimes;
 import dev.rollcall.agent.grpc.ReadinessGate;
 import dev.rollcall.agent.grpc.ServerTls;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.net.HostAddress;
+import dev.rollcall.agent.tls.CertificateNames;
+import dev.rollcall.agent.tls.TlsCredentials;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.net.SocketAddress;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The listeners of one flag such as {@code --listen-client-urls}. Reopens them at a new address when the host loses the old
+ * The listeners of {@code --listen-client-urls} and similar flags. Reopens them at a new address when the host loses the old
  * one.
  */
 final class ClientPorts {
@@ -32,96 +37,128 @@ final class ClientPorts {
 
     private final Vertx vertx;
     private final AgentConfig config;
-    private final Flag flag;
-    private final List<SocketAddress> addresses;
-    private final @Nullable ServerTls tls;
     private final int loops;
     private final ClientConnections connections;
-    private final @Nullable ReadinessGate gate;
-    private final Handler<HttpServerRequest> http;
-    private final Map<List<SocketAddress>, Future<GrpcServer>> ports = new LinkedHashMap<>();
+    private final List<Listener> listeners = new ArrayList<>();
+    private final Map<Listener, Future<GrpcServer>> ports = new LinkedHashMap<>();
 
     /**
-     * The other parameters are those of {@link GrpcServer#listen}.
+     * The addresses of one flag that have the same encryption. The other components are those of {@link GrpcServer#listen}.
      *
-     * @param flag the flag that set {@code addresses}, which are empty if it was not given
+     * @param flag the flag that set {@code addresses}
      * @param tls null for plain text
      */
-    ClientPorts(
-            Vertx vertx,
-            AgentConfig config,
+    private record Listener(
             Flag flag,
             List<SocketAddress> addresses,
             @Nullable ServerTls tls,
-            int loops,
-            ClientConnections connections,
             @Nullable ReadinessGate gate,
-            Handler<HttpServerRequest> http) {
+            Handler<HttpServerRequest> http) {}
+
+    ClientPorts(Vertx vertx, AgentConfig config, int loops, ClientConnections connections) {
         this.vertx = vertx;
         this.config = config;
-        this.flag = flag;
-        this.addresses = List.copyOf(addresses);
-        this.tls = tls;
         this.loops = loops;
         this.connections = connections;
-        this.gate = gate;
-        this.http = http;
     }
 
-    /** Starts listening. Fails with a message for the operator if an address is in use. */
-    Future<Void> open() {
-        if (addresses.isEmpty()) {
-            return Future.succeededFuture();
+    /** Adds the ports of one flag, before {@link #open}. An address that is given as http and as https serves both. */
+    void add(Flag flag, List<HttpUrl> urls, @Nullable ReadinessGate gate, Handler<HttpServerRequest> http) {
+        Map<SocketAddress, Set<Boolean>> encryption = new LinkedHashMap<>();
+        for (HttpUrl url : urls) {
+            SocketAddress address = SocketAddress.inetSocketAddress(url.port(), url.host());
+            encryption.computeIfAbsent(address, at -> new HashSet<>()).add(url.tls());
         }
-        for (SocketAddress address : addresses) {
-            if (address.isDomainSocket()) {
-                UnixSocket.prepare(vertx, Path.of(address.path()));
+        for (Set<Boolean> served : List.of(Set.of(false), Set.of(true), Set.of(false, true))) {
+            List<SocketAddress> addresses = encryption.entrySet().stream()
+                    .filter(address -> address.getValue().equals(served))
+                    .map(Map.Entry::getKey)
+                    .toList();
+            if (!addresses.isEmpty()) {
+                ServerTls tls = served.contains(true) ? tls(served.contains(false)) : null;
+                listeners.add(new Listener(flag, addresses, tls, gate, http));
             }
         }
-        return open(addresses)
-                .recover(e -> Future.failedFuture(new StartException(
-                        "cannot listen on " + addresses + ": " + e.getMessage() + "; choose another --" + flag.flag(),
-                        e)))
-                .mapEmpty();
+    }
+
+    /** Adds the unix sockets of {@code --listen-client-urls}, before {@link #open}. */
+    void addSockets(ReadinessGate gate, Handler<HttpServerRequest> http) {
+        for (boolean tls : List.of(false, true)) {
+            List<SocketAddress> sockets = config.listen().clientSockets().stream()
+                    .filter(socket -> socket.tls() == tls)
+                    .map(socket -> SocketAddress.domainSocketAddress(socket.path()))
+                    .toList();
+            if (!sockets.isEmpty()) {
+                listeners.add(new Listener(Flag.LISTEN_CLIENT_URLS, sockets, tls ? tls(false) : null, gate, http));
+            }
+        }
+    }
+
+    private ServerTls tls(boolean plainText) {
+        TlsCredentials credentials = config.tls().clients();
+        if (credentials == null) {
+            throw new StartException("an https URL needs --" + Flag.CERT_FILE.flag());
+        }
+        return new ServerTls(
+                credentials::serverContext,
+                plainText,
+                certificate -> config.tls().userNames() ? CertificateNames.commonName(certificate) : null,
+                ServerTls.HANDSHAKE_TIMEOUT_MS);
+    }
+
+    /**
+     * Starts the listeners in turn.
+     *
+     * @param await waits for one listener, which fails with a message for the operator if an address is in use
+     */
+    void open(Consumer<Future<GrpcServer>> await) {
+        for (Listener listener : listeners) {
+            for (SocketAddress address : listener.addresses()) {
+                if (address.isDomainSocket()) {
+                    UnixSocket.prepare(vertx, Path.of(address.path()));
+                }
+            }
+            await.accept(listen(listener)
+                    .recover(e -> Future.failedFuture(new StartException(
+                            "cannot listen on " + listener.addresses() + ": " + e.getMessage() + "; choose another --"
+                                    + listener.flag().flag(),
+                            e))));
+        }
     }
 
     /** Listens on the new address of this host instead of lost ones. Thread-safe. */
     void addressChanged(String address) {
-        List<SocketAddress> replacements = addresses.stream()
-                .filter(at -> at.isInetSocket() && HostAddress.isUnassigned(at.host()))
-                .map(at -> SocketAddress.inetSocketAddress(at.port(), address))
-                .toList();
-        if (!replacements.isEmpty()) {
-            open(replacements).onFailure(e -> {
-                log.warn("cannot listen on {}: {}", replacements, e.getMessage());
-                remove(replacements);
-            });
+        for (Listener old : listeners) {
+            List<SocketAddress> replacements = old.addresses().stream()
+                    .filter(at -> at.isInetSocket() && HostAddress.isUnassigned(at.host()))
+                    .map(at -> SocketAddress.inetSocketAddress(at.port(), address))
+                    .toList();
+            if (!replacements.isEmpty()) {
+                Listener moved = new Listener(old.flag(), replacements, old.tls(), old.gate(), old.http());
+                listen(moved).onFailure(e -> {
+                    log.warn("cannot listen on {}: {}", replacements, e.getMessage());
+                    remove(moved);
+                });
+            }
         }
     }
 
-    private synchronized Future<GrpcServer> open(List<SocketAddress> at) {
-        return ports.computeIfAbsent(
-                at,
-                bound -> GrpcServer.listen(
-                                vertx, new GrpcServer.Config(bound, loops, limits(), tls), connections, gate, http)
-                        .onSuccess(v -> log.info(
-                                "listening on {}{} (--{})", bound, tls == null ? "" : " with TLS", flag.flag())));
+    private synchronized Future<GrpcServer> listen(Listener listener) {
+        return ports.computeIfAbsent(listener, at -> {
+            var server =
+                    new GrpcServer.Config(at.addresses(), loops, config.limits().connection(), at.tls());
+            String encryption = at.tls() == null ? "" : " with TLS";
+            return GrpcServer.listen(vertx, server, connections, at.gate(), at.http())
+                    .onSuccess(v -> log.info(
+                            "listening on {}{} (--{})",
+                            at.addresses(),
+                            encryption,
+                            at.flag().flag()));
+        });
     }
 
-    private ConnectionLimits limits() {
-        AgentConfig.Keepalive keepalive = config.limits().keepalive();
-        return new ConnectionLimits(
-                config.limits().maxConcurrentStreams(),
-                ConnectionLimits.DEFAULT.maxControlFramesPerSecond(),
-                ConnectionLimits.DEFAULT.firstRequestMs(),
-                new KeepaliveTimes(
-                        keepalive.minTime().toMillis(),
-                        keepalive.interval().toMillis(),
-                        keepalive.timeout().toMillis()));
-    }
-
-    private synchronized void remove(List<SocketAddress> at) {
-        ports.remove(at);
+    private synchronized void remove(Listener listener) {
+        ports.remove(listener);
     }
 
     /** Closes the listeners and all their connections. */

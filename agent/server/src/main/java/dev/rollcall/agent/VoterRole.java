@@ -151,7 +151,7 @@ final class VoterRole implements AgentRole {
         return new EtcdLimits(
                 limits.maxTxnOps(),
                 limits.maxRequestBytes(),
-                limits.requestTimeout().toMillis(),
+                limits.member().requestTimeout().toMillis(),
                 defaults.applyBacklogEntries(),
                 defaults.pendingReads(),
                 HEAP.readResponseBytes(),
@@ -236,10 +236,5 @@ final class VoterRole implements AgentRole {
     @Override
     public void followAddress(Consumer<@Nullable String> listener) {
         new AddressWatch(vertx, config, member, listener).start();
-    }
-
-    @Override
-    public @Nullable String upstream() {
-        return null;
     }
 }

@@ -3,6 +3,7 @@ package dev.rollcall.agent.config;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.base.WatchedFile;
 import dev.rollcall.agent.dns.DnsConfig;
+import dev.rollcall.agent.grpc.ConnectionLimits;
 import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.agent.member.api.MemberConfig.AutoCompaction;
 import dev.rollcall.agent.member.api.MemberConfig.Bootstrap;
@@ -78,11 +79,7 @@ public record AgentConfig(
                 cluster.voters(),
                 cluster.timing(),
                 storage.snapshots(),
-                new MemberConfig.Limits(
-                        limits.maxRequestBytes(),
-                        limits.maxLearners(),
-                        limits.quotaBackendBytes(),
-                        limits.requestTimeout()));
+                limits.member());
     }
 
     /** The host names that HTTP requests may have, see {@code HostHeaderFilter}. */
@@ -291,33 +288,21 @@ public record AgentConfig(
     }
 
     /**
-     * Keepalive settings of gRPC connections.
-     *
-     * @param minTime minimum time between two pings of a client
-     * @param interval idle time after which the server pings a client; zero disables pings
-     * @param timeout time to wait for the ping's acknowledgement before the connection is closed
-     */
-    public record Keepalive(Duration minTime, Duration interval, Duration timeout) {}
-
-    /**
      * Request, connection and storage limits.
      *
      * @param maxTxnOps operations in one transaction
-     * @param maxRequestBytes size of one request
-     * @param maxConcurrentStreams gRPC streams of one connection
-     * @param keepalive keepalive settings of gRPC connections
-     * @param maxLearners learners that the cluster may have at the same time
-     * @param quotaBackendBytes size of the state file; {@link Long#MAX_VALUE} if there is no quota
-     * @param requestTimeout server-side timeout of a request without a deadline
+     * @param connection streams and keepalive settings of one gRPC connection
+     * @param member limits of requests and of the store; the size of a request also applies to a client agent
      * @param watchProgressNotifyInterval time between progress notifications of an idle watch
      */
     public record Limits(
             int maxTxnOps,
-            int maxRequestBytes,
-            int maxConcurrentStreams,
-            Keepalive keepalive,
-            int maxLearners,
-            long quotaBackendBytes,
-            Duration requestTimeout,
-            Duration watchProgressNotifyInterval) {}
+            ConnectionLimits connection,
+            MemberConfig.Limits member,
+            Duration watchProgressNotifyInterval) {
+        /** Size of one request. */
+        public int maxRequestBytes() {
+            return member.maxRequestBytes();
+        }
+    }
 }

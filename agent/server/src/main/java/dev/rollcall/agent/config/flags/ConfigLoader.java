@@ -9,6 +9,8 @@ import dev.rollcall.agent.config.HostName;
 import dev.rollcall.agent.config.LogFormat;
 import dev.rollcall.agent.config.LogLevel;
 import dev.rollcall.agent.config.UnixSocketUrl;
+import dev.rollcall.agent.grpc.ConnectionLimits;
+import dev.rollcall.agent.grpc.KeepaliveTimes;
 import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.agent.member.api.MemberConfig.AutoCompaction;
 import dev.rollcall.agent.net.HostAddress;
@@ -147,7 +149,7 @@ public final class ConfigLoader {
     private AgentConfig.Discovery discovery(List<ServiceDefinition> services) throws ConfigException {
         return new AgentConfig.Discovery(
                 services,
-                settings.value(Flag.DRAIN_DELAY, Duration.ofSeconds(3), Values::duration),
+                settings.duration(Flag.DRAIN_DELAY, Duration.ofSeconds(3)),
                 settings.bool(Flag.CATALOG, true),
                 settings.value(Flag.DATACENTER, "dc1", ConfigLoader::datacenter),
                 settings.bool(Flag.PROTECTION, true),
@@ -327,23 +329,24 @@ public final class ConfigLoader {
             }
             return interval;
         });
-        return new AgentConfig.Limits(
-                number(Flag.MAX_TXN_OPS, 128, 1, 1_000_000),
-                maxRequestBytes(role),
+        int maxTxnOps = number(Flag.MAX_TXN_OPS, 128, 1, 1_000_000);
+        int maxRequestBytes = maxRequestBytes(role);
+        ConnectionLimits connection = new ConnectionLimits(
                 // etcd's default is the largest unsigned 32-bit number, so that value must be accepted.
                 number(Flag.MAX_CONCURRENT_STREAMS, 20_000, 1, 0xFFFF_FFFFL),
-                new AgentConfig.Keepalive(
-                        duration(Flag.GRPC_KEEPALIVE_MIN_TIME, Duration.ofSeconds(5)),
-                        duration(Flag.GRPC_KEEPALIVE_INTERVAL, Duration.ofHours(2)),
-                        duration(Flag.GRPC_KEEPALIVE_TIMEOUT, Duration.ofSeconds(20))),
-                number(Flag.MAX_LEARNERS, 1, 1, 1_000),
-                quotaBytes,
-                Duration.ofMillis(5_000L + 2L * electionMs),
-                progress);
-    }
-
-    private Duration duration(Flag flag, Duration defaultValue) throws ConfigException {
-        return settings.value(flag, defaultValue, Values::duration);
+                ConnectionLimits.DEFAULT.maxControlFramesPerSecond(),
+                ConnectionLimits.DEFAULT.firstRequestMs(),
+                new KeepaliveTimes(
+                        settings.duration(Flag.GRPC_KEEPALIVE_MIN_TIME, Duration.ofSeconds(5))
+                                .toMillis(),
+                        settings.duration(Flag.GRPC_KEEPALIVE_INTERVAL, Duration.ofHours(2))
+                                .toMillis(),
+                        settings.duration(Flag.GRPC_KEEPALIVE_TIMEOUT, Duration.ofSeconds(20))
+                                .toMillis()));
+        int maxLearners = number(Flag.MAX_LEARNERS, 1, 1, 1_000);
+        Duration timeout = Duration.ofMillis(5_000L + 2L * electionMs);
+        MemberConfig.Limits member = new MemberConfig.Limits(maxRequestBytes, maxLearners, quotaBytes, timeout);
+        return new AgentConfig.Limits(maxTxnOps, connection, member, progress);
     }
 
     private int number(Flag flag, int defaultValue, long min, long max) throws ConfigException {

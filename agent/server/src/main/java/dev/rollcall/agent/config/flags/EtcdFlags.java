@@ -1,10 +1,10 @@
 package dev.rollcall.agent.config.flags;
 
 import dev.rollcall.agent.base.ConfigException;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,7 +47,7 @@ final class EtcdFlags {
     static final Map<String, Flag> REPLACED =
             Map.of("ca-file", Flag.TRUSTED_CA_FILE, "peer-ca-file", Flag.PEER_TRUSTED_CA_FILE);
 
-    private static final Map<String, UnsupportedFlag> BY_NAME = new HashMap<>();
+    private static final Map<String, UnsupportedFlag> BY_NAME = new TreeMap<>();
 
     static {
         // Storage and consistency checks.
@@ -106,7 +106,7 @@ final class EtcdFlags {
         return BY_NAME.get(name);
     }
 
-    /** All flags, used to find their environment variables. */
+    /** All flags in the order of their names, used to find their environment variables. */
     static Iterable<UnsupportedFlag> all() {
         return List.copyOf(BY_NAME.values());
     }

@@ -156,8 +156,8 @@ final class ServiceFlags {
                 if (settings.has(Flag.CHECK_FALL)) {
                     check.fall(count(Flag.CHECK_FALL, defaults.fall()));
                 }
-                checks.add(check.interval(duration(Flag.CHECK_INTERVAL, defaults.interval()))
-                        .timeout(duration(Flag.CHECK_TIMEOUT, defaults.timeout()))
+                checks.add(check.interval(settings.duration(Flag.CHECK_INTERVAL, defaults.interval()))
+                        .timeout(settings.duration(Flag.CHECK_TIMEOUT, defaults.timeout()))
                         .rise(count(Flag.CHECK_RISE, defaults.rise()))
                         .build());
             }
@@ -218,10 +218,6 @@ final class ServiceFlags {
     private @Nullable String text(Flag flag, @Nullable String defaultValue) {
         Settings.Setting given = settings.get(flag);
         return given == null ? defaultValue : given.value();
-    }
-
-    private Duration duration(Flag flag, Duration defaultValue) throws ConfigException {
-        return settings.value(flag, defaultValue, Values::duration);
     }
 
     private int count(Flag flag, int defaultValue) throws ConfigException {

@@ -4,6 +4,7 @@ import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.WatchedFile;
 import dev.rollcall.net.text.TextFile;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -143,6 +144,10 @@ final class Settings {
 
     boolean bool(Flag flag, boolean defaultValue) throws ConfigException {
         return value(flag, defaultValue, Values::bool);
+    }
+
+    Duration duration(Flag flag, Duration defaultValue) throws ConfigException {
+        return value(flag, defaultValue, Values::duration);
     }
 
     boolean has(Flag flag) {
@@ -287,21 +292,15 @@ final class Settings {
                 given.put(flag, new Setting(List.of(String.valueOf(environment.get(variable))), variable, false));
             }
         });
-        List<String> found = new ArrayList<>();
         for (EtcdFlags.UnsupportedFlag unsupported : EtcdFlags.all()) {
             @Nullable String variable = variable(environmentName(unsupported.name()), true, environment);
-            if (variable != null && !etcdFlagsOnLine.contains(unsupported.name())) {
-                found.add(unsupported.name());
+            if (variable == null || etcdFlagsOnLine.contains(unsupported.name())) {
+                continue;
             }
-        }
-        found.sort(null);
-        for (String name : found) {
-            EtcdFlags.UnsupportedFlag unsupported = EtcdFlags.named(name);
-            @Nullable String variable = variable(environmentName(name), true, environment);
-            Flag successor = EtcdFlags.REPLACED.get(name);
+            Flag successor = EtcdFlags.REPLACED.get(unsupported.name());
             if (successor != null) {
                 warnings.add(variable + " is ignored: use --" + successor.flag());
-            } else if (unsupported != null && variable != null) {
+            } else {
                 ignoreOrRefuse(unsupported, variable, String.valueOf(environment.get(variable)));
             }
         }

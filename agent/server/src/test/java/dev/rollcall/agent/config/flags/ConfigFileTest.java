@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.LogLevel;
+import dev.rollcall.agent.grpc.KeepaliveTimes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -108,8 +109,8 @@ class ConfigFileTest {
                 heartbeat-interval: 200
                 """, List.of(), Map.of());
         assertEquals(
-                new AgentConfig.Keepalive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ofSeconds(30)),
-                config.limits().keepalive());
+                new KeepaliveTimes(5_000, 7_200_000, 30_000),
+                config.limits().connection().keepalive());
         assertEquals(Duration.ofMinutes(10), config.limits().watchProgressNotifyInterval());
         assertEquals(200, config.cluster().timing().heartbeatMs());
     }

@@ -58,8 +58,8 @@ class ConfigLoaderTest {
         AgentConfig.Limits limits = config.limits();
         assertEquals(128, limits.maxTxnOps());
         assertEquals(1_572_864, limits.maxRequestBytes());
-        assertEquals(2L << 30, limits.quotaBackendBytes());
-        assertEquals(Duration.ofSeconds(7), limits.requestTimeout());
+        assertEquals(2L << 30, limits.member().quotaBackendBytes());
+        assertEquals(Duration.ofSeconds(7), limits.member().requestTimeout());
         assertEquals(Duration.ofMinutes(10), limits.watchProgressNotifyInterval());
         assertEquals(
                 new AutoCompaction(AutoCompaction.Mode.PERIODIC, Duration.ofHours(1), 0),
@@ -413,9 +413,9 @@ class ConfigLoaderTest {
                         + " --log-level fatal --drain-delay 1m30s --host-whitelist A.example,*",
                 HOST);
         assertEquals(200, config.cluster().timing().heartbeatMs());
-        assertEquals(Duration.ofSeconds(9), config.limits().requestTimeout());
-        assertEquals(Long.MAX_VALUE, config.limits().quotaBackendBytes());
-        assertEquals(Integer.MAX_VALUE, config.limits().maxConcurrentStreams());
+        assertEquals(Duration.ofSeconds(9), config.limits().member().requestTimeout());
+        assertEquals(Long.MAX_VALUE, config.limits().member().quotaBackendBytes());
+        assertEquals(Integer.MAX_VALUE, config.limits().connection().maxStreams());
         assertEquals(Duration.ofHours(2), config.storage().autoCompaction().retention());
         assertEquals(LogFormat.TEXT, config.log().format());
         assertEquals(LogLevel.ERROR, config.log().level());

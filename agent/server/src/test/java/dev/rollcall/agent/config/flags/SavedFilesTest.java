@@ -74,7 +74,7 @@ class SavedFilesTest {
             AgentConfig config = load("--config-file", content);
             assertEquals("nü", config.identity().name());
             assertTrue(config.listen().uiWrites());
-            assertEquals(8L << 30, config.limits().quotaBackendBytes());
+            assertEquals(8L << 30, config.limits().member().quotaBackendBytes());
         }
     }
 
