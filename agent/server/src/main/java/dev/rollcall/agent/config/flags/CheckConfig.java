@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
@@ -148,15 +149,15 @@ final class CheckConfig {
 
     private static CheckAction action(YamlNode.Mapping mapping, String type, Consumer<String> warnings)
             throws ConfigException {
-        YamlNode.Entry entry = entry(mapping, type);
+        YamlNode.Entry entry = Objects.requireNonNull(mapping.entries().get(type));
         return switch (type) {
-            case "http" -> http(mapping, ServicesFile.text(entry));
+            case "http" -> http(mapping, entry.text());
             case "command" ->
                 entry.value() instanceof YamlNode.Sequence
-                        ? new CheckAction.Command(texts(entry))
-                        : command(ServicesFile.text(entry), warnings);
-            case "ttl" -> new CheckAction.Ttl(ServicesFile.read(entry, Values::duration));
-            default -> connection(mapping, type, ServicesFile.text(entry), warnings);
+                        ? new CheckAction.Command(entry.texts())
+                        : command(entry.text(), warnings);
+            case "ttl" -> new CheckAction.Ttl(entry.read(Values::duration));
+            default -> connection(mapping, type, entry.text(), warnings);
         };
     }
 
@@ -164,9 +165,7 @@ final class CheckConfig {
     private static CheckAction connection(
             YamlNode.Mapping mapping, String type, String target, Consumer<String> warnings) throws ConfigException {
         String tlsScheme = type.equals("tcp") ? "tls://" : "grpcs://";
-        boolean tls = mapping.entries().containsKey("tls")
-                ? ServicesFile.read(entry(mapping, "tls"), Values::bool)
-                : TLS.stream().anyMatch(mapping.entries()::containsKey);
+        boolean tls = mapping.value("tls", TLS.stream().anyMatch(mapping.entries()::containsKey), Values::bool);
         String plainScheme = type + "://";
         String scheme = target.contains("://") ? target.substring(0, target.indexOf("://") + "://".length()) : "";
         String url = target;
@@ -184,23 +183,21 @@ final class CheckConfig {
 
     private static CheckAction http(YamlNode.Mapping mapping, String url) throws ConfigException {
         Map<String, List<String>> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-        if (mapping.entries().containsKey("headers")) {
-            YamlNode.Entry given = entry(mapping, "headers");
+        YamlNode.Entry given = mapping.entries().get("headers");
+        if (given != null) {
             for (YamlNode.Entry header :
-                    ServicesFile.mapping(given.value(), "headers").entries().values()) {
-                headers.computeIfAbsent(header.key(), name -> new ArrayList<>()).addAll(texts(header));
+                    given.value().asMapping("headers").entries().values()) {
+                headers.computeIfAbsent(header.key(), name -> new ArrayList<>()).addAll(header.texts());
             }
         }
+        YamlNode.Entry status = mapping.entries().get("status");
         return new CheckAction.Http(
                 url,
-                optional(mapping, "method", "GET"),
+                mapping.value("method", "GET", text -> text),
                 headers,
-                optional(mapping, "body", ""),
-                mapping.entries().containsKey("status")
-                        ? StatusCodes.parse(String.join(",", texts(entry(mapping, "status"))))
-                        : StatusCodes.SUCCESS,
-                mapping.entries().containsKey("follow-redirects")
-                        && ServicesFile.read(entry(mapping, "follow-redirects"), Values::bool),
+                mapping.value("body", "", text -> text),
+                status == null ? StatusCodes.SUCCESS : StatusCodes.parse(String.join(",", status.texts())),
+                mapping.value("follow-redirects", false, Values::bool),
                 tls(mapping));
     }
 
@@ -210,45 +207,23 @@ final class CheckConfig {
         return caFile == null && verify == null
                 ? null
                 : new CheckTls(
-                        caFile == null ? null : ServicesFile.read(caFile, Values::caFile),
-                        verify == null || ServicesFile.read(verify, Values::bool));
+                        caFile == null ? null : caFile.read(Values::caFile),
+                        verify == null || verify.read(Values::bool));
     }
 
     private static void apply(CheckDefinition.Builder check, YamlNode.Entry entry) throws ConfigException {
         switch (entry.key()) {
-            case "id" -> check.id(ServicesFile.text(entry));
-            case "name" -> check.name(ServicesFile.text(entry));
-            case "notes" -> check.notes(ServicesFile.text(entry));
-            case "interval" -> check.interval(ServicesFile.read(entry, Values::duration));
-            case "timeout" -> check.timeout(ServicesFile.read(entry, Values::duration));
-            case "rise" -> check.rise(ServicesFile.read(entry, text -> (int) Values.number(text, 1, 100)));
-            case "fall" -> check.fall(ServicesFile.read(entry, text -> (int) Values.number(text, 1, 100)));
-            case "deregister-after" -> check.deregisterAfter(ServicesFile.read(entry, Values::duration));
+            case "id" -> check.id(entry.text());
+            case "name" -> check.name(entry.text());
+            case "notes" -> check.notes(entry.text());
+            case "interval" -> check.interval(entry.read(Values::duration));
+            case "timeout" -> check.timeout(entry.read(Values::duration));
+            case "rise" -> check.rise(entry.read(text -> (int) Values.number(text, 1, 100)));
+            case "fall" -> check.fall(entry.read(text -> (int) Values.number(text, 1, 100)));
+            case "deregister-after" -> check.deregisterAfter(entry.read(Values::duration));
             default -> {
                 // Already read: it belongs to the action.
             }
         }
-    }
-
-    private static YamlNode.Entry entry(YamlNode.Mapping mapping, String key) throws ConfigException {
-        YamlNode.Entry entry = mapping.entries().get(key);
-        if (entry == null) {
-            throw new ConfigException(mapping.place() + ": '" + key + "' is missing");
-        }
-        return entry;
-    }
-
-    private static String optional(YamlNode.Mapping mapping, String key, String defaultValue) throws ConfigException {
-        YamlNode.Entry entry = mapping.entries().get(key);
-        return entry == null ? defaultValue : ServicesFile.text(entry);
-    }
-
-    /** The items of a list, or the one value. */
-    private static List<String> texts(YamlNode.Entry entry) throws ConfigException {
-        List<String> texts = new ArrayList<>();
-        for (YamlNode item : entry.value() instanceof YamlNode.Sequence list ? list.items() : List.of(entry.value())) {
-            texts.add(ServicesFile.textOrEmpty(item, entry.key()));
-        }
-        return texts;
     }
 }

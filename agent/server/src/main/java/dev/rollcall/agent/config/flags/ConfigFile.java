@@ -75,14 +75,9 @@ final class ConfigFile {
 
     private void put(String flag, YamlNode.Entry entry) throws ConfigException {
         List<String> values = new ArrayList<>();
-        List<YamlNode> nodes =
-                entry.value() instanceof YamlNode.Sequence sequence ? sequence.items() : List.of(entry.value());
-        for (YamlNode node : nodes) {
-            if (!(node instanceof YamlNode.Scalar scalar)) {
-                throw new ConfigException(node.place() + ": " + entry.key() + " needs a plain value");
-            }
-            if (!scalar.text().isBlank()) {
-                values.add(withUnit(flag, scalar.text()));
+        for (String text : entry.texts()) {
+            if (!text.isBlank()) {
+                values.add(withUnit(flag, text));
             }
         }
         if (!settings.set(flag, file + ": " + entry.place() + ": " + entry.key(), values)) {

@@ -50,14 +50,14 @@ final class ServicesFile {
             warnings.accept("the file is empty, so no service is registered: write 'services: []' if that is meant");
             return services;
         }
-        for (YamlNode.Entry entry : mapping(root, "the file").entries().values()) {
+        for (YamlNode.Entry entry : root.asMapping("the file").entries().values()) {
             boolean known = entry.key().equals("services");
             if (!known && !entry.isTemplate()) {
                 throw unknown(entry, List.of("services"));
             }
             if (known && !entry.isEmpty()) {
-                for (YamlNode item : sequence(entry.value(), "services")) {
-                    services.add(service(known(mapping(item, "a service"), SERVICE_KEYS)));
+                for (YamlNode item : entry.value().asList("services")) {
+                    services.add(service(known(item.asMapping("a service"), SERVICE_KEYS)));
                 }
             }
         }
@@ -69,8 +69,8 @@ final class ServicesFile {
         YamlNode.Entry port = required(mapping, "port");
         try {
             ServiceDefinition.Builder service =
-                    ServiceDefinition.named(text(name)).address(defaultAddress);
-            service.port(read(port, text -> (int) Values.number(text, 1, 65_535)));
+                    ServiceDefinition.named(name.text()).address(defaultAddress);
+            service.port(port.read(text -> (int) Values.number(text, 1, 65_535)));
             for (YamlNode.Entry entry : mapping.entries().values()) {
                 apply(service, entry);
             }
@@ -85,31 +85,31 @@ final class ServicesFile {
             case "name", "port" -> {
                 // Already read: the builder needs them.
             }
-            case "id" -> service.id(text(entry));
-            case "address" -> service.address(text(entry));
-            case "zone" -> service.zone(text(entry));
-            case "weight" -> service.weight(read(entry, text -> (int) Values.number(text, 1, 65_535)));
-            case "ttl" -> service.ttl(Duration.ofSeconds(read(entry, text -> (long) Values.seconds(text))));
+            case "id" -> service.id(entry.text());
+            case "address" -> service.address(entry.text());
+            case "zone" -> service.zone(entry.text());
+            case "weight" -> service.weight(entry.read(text -> (int) Values.number(text, 1, 65_535)));
+            case "ttl" -> service.ttl(Duration.ofSeconds(entry.read(text -> (long) Values.seconds(text))));
             case "tags" -> {
-                for (YamlNode tag : sequence(entry.value(), "tags")) {
-                    service.tag(scalar(tag, "a tag"));
+                for (YamlNode tag : entry.value().asList("tags")) {
+                    service.tag(tag.asText("a tag"));
                 }
             }
             case "meta" -> {
                 for (YamlNode.Entry meta :
-                        mapping(entry.value(), "meta").entries().values()) {
-                    service.meta(meta.key(), textOrEmpty(meta.value(), meta.key()));
+                        entry.value().asMapping("meta").entries().values()) {
+                    service.meta(meta.key(), meta.value().asTextOrEmpty(meta.key()));
                 }
             }
             case "checks" -> {
-                List<YamlNode> checks = sequence(entry.value(), "checks");
+                List<YamlNode> checks = entry.value().asList("checks");
                 if (checks.isEmpty()) {
                     service.withoutPortCheck();
                     warnings.accept(entry.place() + ": 'checks: []' means that the instance is always passing: to check"
                             + " its TCP port, remove the key 'checks'");
                 }
                 for (YamlNode check : checks) {
-                    service.check(CheckConfig.parse(mapping(check, "a check"), warnings));
+                    service.check(CheckConfig.parse(check.asMapping("a check"), warnings));
                 }
             }
             default -> throw unknown(entry, SERVICE_KEYS);
@@ -122,47 +122,6 @@ final class ServicesFile {
             throw new ConfigException(mapping.place() + ": this service has no '" + key + "'");
         }
         return entry;
-    }
-
-    static <T> T read(YamlNode.Entry entry, Values.Reader<T> reader) throws ConfigException {
-        String text = text(entry);
-        try {
-            return reader.read(text);
-        } catch (ConfigException e) {
-            throw new ConfigException(entry.value().place() + ": " + entry.key() + ": " + e.line());
-        }
-    }
-
-    static String text(YamlNode.Entry entry) throws ConfigException {
-        return scalar(entry.value(), entry.key());
-    }
-
-    static String scalar(YamlNode node, String what) throws ConfigException {
-        if (node instanceof YamlNode.Scalar scalar && !scalar.text().isBlank()) {
-            return scalar.text();
-        }
-        throw new ConfigException(node.place() + ": " + what + " needs a value");
-    }
-
-    static String textOrEmpty(YamlNode node, String what) throws ConfigException {
-        if (node instanceof YamlNode.Scalar scalar) {
-            return scalar.text();
-        }
-        throw new ConfigException(node.place() + ": " + what + " needs a plain value");
-    }
-
-    private static List<YamlNode> sequence(YamlNode node, String what) throws ConfigException {
-        if (node instanceof YamlNode.Sequence sequence) {
-            return sequence.items();
-        }
-        throw new ConfigException(node.place() + ": " + what + " must be a list");
-    }
-
-    static YamlNode.Mapping mapping(YamlNode node, String what) throws ConfigException {
-        if (node instanceof YamlNode.Mapping mapping) {
-            return mapping;
-        }
-        throw new ConfigException(node.place() + ": " + what + " must be a mapping of keys to values");
     }
 
     /**

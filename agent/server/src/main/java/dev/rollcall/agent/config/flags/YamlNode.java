@@ -27,6 +27,35 @@ sealed interface YamlNode {
     /** The position, e.g. {@code line 3, column 5}. */
     String place();
 
+    /** The text of this scalar, which must not be blank. {@code what} names the node in an error, here and below. */
+    default String asText(String what) throws ConfigException {
+        if (this instanceof Scalar scalar && !scalar.text().isBlank()) {
+            return scalar.text();
+        }
+        throw new ConfigException(place() + ": " + what + " needs a value");
+    }
+
+    default String asTextOrEmpty(String what) throws ConfigException {
+        if (this instanceof Scalar scalar) {
+            return scalar.text();
+        }
+        throw new ConfigException(place() + ": " + what + " needs a plain value");
+    }
+
+    default List<YamlNode> asList(String what) throws ConfigException {
+        if (this instanceof Sequence sequence) {
+            return sequence.items();
+        }
+        throw new ConfigException(place() + ": " + what + " must be a list");
+    }
+
+    default Mapping asMapping(String what) throws ConfigException {
+        if (this instanceof Mapping mapping) {
+            return mapping;
+        }
+        throw new ConfigException(place() + ": " + what + " must be a mapping of keys to values");
+    }
+
     /** A string, number, boolean or null, as written. */
     record Scalar(String text, String place) implements YamlNode {}
 
@@ -34,7 +63,13 @@ sealed interface YamlNode {
     record Sequence(List<YamlNode> items, String place) implements YamlNode {}
 
     /** A mapping, in the order written. */
-    record Mapping(Map<String, Entry> entries, String place) implements YamlNode {}
+    record Mapping(Map<String, Entry> entries, String place) implements YamlNode {
+        /** The parsed value of a key, or the default if the key is missing. */
+        <T> T value(String key, T defaultValue, Values.Reader<T> reader) throws ConfigException {
+            Entry entry = entries.get(key);
+            return entry == null ? defaultValue : entry.read(reader);
+        }
+    }
 
     /**
      * One entry of a mapping, with the position of its key.
@@ -45,6 +80,28 @@ sealed interface YamlNode {
         /** Whether the key has no value. */
         boolean isEmpty() {
             return value instanceof Scalar scalar && scalar.text().isBlank();
+        }
+
+        String text() throws ConfigException {
+            return value.asText(key);
+        }
+
+        /** The items of a list, or the one value. */
+        List<String> texts() throws ConfigException {
+            List<String> texts = new ArrayList<>();
+            for (YamlNode item : value instanceof Sequence list ? list.items() : List.of(value)) {
+                texts.add(item.asTextOrEmpty(key));
+            }
+            return texts;
+        }
+
+        <T> T read(Values.Reader<T> reader) throws ConfigException {
+            String text = text();
+            try {
+                return reader.read(text);
+            } catch (ConfigException e) {
+                throw new ConfigException(value.place() + ": " + key + ": " + e.line());
+            }
         }
     }
 
