@@ -4,7 +4,6 @@ import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.agent.tls.TlsSettings;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -53,20 +52,12 @@ final class DiscoveryFlags {
             throw new ConfigException("--discovery-cert and --discovery-key need each other");
         }
         Settings.Setting ca = settings.get(Flag.DISCOVERY_CACERT);
-        try {
-            return TlsCredentials.of(
-                    "discovery service",
-                    new TlsSettings(
-                            new TlsSettings.Files(
-                                    null,
-                                    certificate.isEmpty() ? null : new TlsSettings.KeyFiles(certificate, key),
-                                    ca == null ? null : ca.value(),
-                                    null),
-                            skipVerification ? TlsSettings.Verification.NONE : TlsSettings.Verification.OF_SERVERS,
-                            TlsSettings.Protocols.DEFAULT));
-        } catch (IOException e) {
-            throw new ConfigException("TLS: " + e.getMessage());
-        }
+        TlsSettings.KeyFiles keys = certificate.isEmpty() ? null : new TlsSettings.KeyFiles(certificate, key);
+        TlsSettings tls = new TlsSettings(
+                new TlsSettings.Files(null, keys, ca == null ? null : ca.value(), null),
+                skipVerification ? TlsSettings.Verification.NONE : TlsSettings.Verification.OF_SERVERS,
+                TlsSettings.Protocols.DEFAULT);
+        return TlsFlags.load(() -> TlsCredentials.of("discovery service", tls));
     }
 
     private static AgentConfig.@Nullable Credentials user(Settings settings) throws ConfigException {

@@ -256,11 +256,11 @@ final class TlsFlags {
                 new TlsSettings(new TlsSettings.Files(null, certificate, ca, null), verification, protocols)));
     }
 
-    private interface Loader {
+    interface Loader {
         TlsCredentials load() throws IOException;
     }
 
-    private static TlsCredentials load(Loader loader) throws ConfigException {
+    static TlsCredentials load(Loader loader) throws ConfigException {
         try {
             return loader.load();
         } catch (IOException e) {
