@@ -44,7 +44,7 @@ final class LogAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
         byte[] line = encoder.encode(event);
         recent.add(line);
         for (LogWriter writer : writers) {
-            writer.offer(important, () -> line);
+            writer.offer(important, line);
         }
     }
 

@@ -8,7 +8,6 @@ import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,25 +64,20 @@ final class LogWriter {
      * Queues a line, or drops it if the queue is full.
      *
      * @param important whether the line may use the part of the queue reserved for warnings and errors
-     * @param line encodes the line including its line end; not called if the line is dropped
+     * @param line the encoded line including its line end
      */
-    void offer(boolean important, Supplier<byte[]> line) {
-        synchronized (this) {
-            if (queuedBytes >= (important ? QUEUE_BYTES : QUEUE_BYTES / 4 * 3)) {
-                dropped++;
-                return;
-            }
+    synchronized void offer(boolean important, byte[] line) {
+        if (queuedBytes >= (important ? QUEUE_BYTES : QUEUE_BYTES / 4 * 3)) {
+            dropped++;
+            return;
         }
-        byte[] bytes = line.get();
-        synchronized (this) {
-            if (accepted == finished) {
-                progressNanos = System.nanoTime();
-            }
-            queue.add(bytes);
-            queuedBytes += bytes.length;
-            accepted++;
-            notifyAll();
+        if (accepted == finished) {
+            progressNanos = System.nanoTime();
         }
+        queue.add(line);
+        queuedBytes += line.length;
+        accepted++;
+        notifyAll();
     }
 
     /** Returns the number of dropped lines. */

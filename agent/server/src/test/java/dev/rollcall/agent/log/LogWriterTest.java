@@ -56,13 +56,13 @@ class LogWriterTest {
         LogWriter writer = LogWriter.start(pipe.sink(), reports::add);
         int lines = (int) (3 * LogWriter.QUEUE_BYTES / LINE_BYTES);
         for (int i = 0; i < lines; i++) {
-            writer.offer(false, () -> line("x"));
+            writer.offer(false, line("x"));
         }
         long dropped = writer.dropped();
         assertTrue(dropped > lines / 2 && dropped < lines, () -> dropped + " of " + lines);
         assertFalse(writer.flush());
         // Part of the queue is reserved for errors.
-        writer.offer(true, () -> line("the error"));
+        writer.offer(true, line("the error"));
         assertEquals(dropped, writer.dropped());
 
         byte[] read = new byte[(int) (lines - dropped + 1) * LINE_BYTES];
@@ -79,15 +79,15 @@ class LogWriterTest {
     void countsFailedLinesAndTerminatesIncompleteOnes() throws Exception {
         Disk disk = new Disk();
         LogWriter writer = LogWriter.start(disk, reports::add);
-        writer.offer(false, () -> bytes("one\n"));
+        writer.offer(false, bytes("one\n"));
         assertTrue(writer.flush());
         disk.full.set(true);
-        writer.offer(false, () -> bytes("two\n"));
-        writer.offer(false, () -> bytes("three\n"));
+        writer.offer(false, bytes("two\n"));
+        writer.offer(false, bytes("three\n"));
         assertTrue(writer.flush());
         assertEquals(2, writer.dropped());
         disk.full.set(false);
-        writer.offer(false, () -> bytes("four\n"));
+        writer.offer(false, bytes("four\n"));
         assertEquals(2, reports.poll(30, TimeUnit.SECONDS));
         assertEquals("one\ntw\nfour\n", disk.content.toString(StandardCharsets.UTF_8));
     }
