@@ -3,7 +3,7 @@ package dev.rollcall.agent;
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.config.flags.RestoreFlags;
 import dev.rollcall.agent.member.api.StartException;
-import dev.rollcall.agent.member.membership.RestoredCluster;
+import dev.rollcall.agent.member.membership.InitialCluster;
 import dev.rollcall.net.text.PlainText;
 import dev.rollcall.storage.sqlite.DataDirectoryException;
 import dev.rollcall.storage.sqlite.DiskException;
@@ -220,7 +220,7 @@ final class SnapshotFiles {
         } catch (ConfigException e) {
             throw new UsageException(e.line());
         }
-        RestoredCluster cluster = RestoredCluster.of(member.name(), member.bootstrap(), snapshot.hash(), bump);
+        InitialCluster cluster = InitialCluster.restored(member.name(), member.bootstrap(), snapshot.hash(), bump);
         SavedSnapshot.Restored restored = snapshot.restore(
                 member.dataDir(), new SavedSnapshot.Restore(cluster.identity(), cluster.members(), bump, replace));
         return "created " + member.dataDir() + " for member "

@@ -85,11 +85,6 @@ final class LocalMemberInfo implements MemberInfo {
     }
 
     @Override
-    public long durableIndex() {
-        return files.log().durableIndex();
-    }
-
-    @Override
     public long dbSizeBytes() {
         return files.file().sizeBytes();
     }

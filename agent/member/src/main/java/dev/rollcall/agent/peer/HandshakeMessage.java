@@ -29,10 +29,6 @@ public record HandshakeMessage(HandshakeIdentity sender, int stream, List<HttpUr
         return sender.member();
     }
 
-    long to() {
-        return sender.to();
-    }
-
     byte[] encode() {
         Buffer out = Buffer.buffer(FIXED_BYTES + 64)
                 .appendInt(MAGIC)

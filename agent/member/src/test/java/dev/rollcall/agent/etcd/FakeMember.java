@@ -399,11 +399,6 @@ public final class FakeMember
     }
 
     @Override
-    public long durableIndex() {
-        return state.applied();
-    }
-
-    @Override
     public long dbSizeBytes() {
         return dbSizeBytes;
     }

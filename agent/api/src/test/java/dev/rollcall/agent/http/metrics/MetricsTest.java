@@ -252,11 +252,6 @@ class MetricsTest {
         }
 
         @Override
-        public long durableIndex() {
-            return 12;
-        }
-
-        @Override
         public long dbSizeBytes() {
             return 8192;
         }

@@ -23,9 +23,6 @@ public interface MemberInfo {
 
     long appliedIndex();
 
-    /** Highest durable index in this member's log. */
-    long durableIndex();
-
     /** Size of the state file. */
     long dbSizeBytes();
 

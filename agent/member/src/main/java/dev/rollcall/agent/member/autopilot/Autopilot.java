@@ -228,14 +228,10 @@ public final class Autopilot {
                 })
                 .onFailure(e -> {
                     if (e instanceof EtcdException refusal) {
-                        refused(step, refusal);
+                        // The same step is tried again every second.
+                        report(step.reason() + " (not possible yet: " + refusal.getMessage() + ")");
                     }
                 });
-    }
-
-    /** The same step is tried again every second. */
-    private void refused(VoterPlan.Step step, EtcdException why) {
-        report(step.reason() + " (not possible yet: " + why.getMessage() + ")");
     }
 
     private void report(String obstacle) {

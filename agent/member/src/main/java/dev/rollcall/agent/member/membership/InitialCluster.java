@@ -17,7 +17,7 @@ import java.util.Set;
  * @param identity cluster id and this member's id
  * @param members all initial members, voters
  */
-record InitialCluster(MemberIdentity identity, List<MemberRow> members) {
+public record InitialCluster(MemberIdentity identity, List<MemberRow> members) {
 
     /**
      * Evaluates {@code --initial-cluster} and the flags that belong to it.
@@ -29,8 +29,24 @@ record InitialCluster(MemberIdentity identity, List<MemberRow> members) {
         return of(config.name(), bootstrap, bootstrap.token());
     }
 
+    /**
+     * A new cluster that is created from a saved snapshot. Its ids are computed from the flags and the snapshot: all
+     * members restored from the same file agree on them, and they differ from the ids of the original cluster.
+     *
+     * @param name name of this member
+     * @param snapshotHash hash of the snapshot file
+     * @param revisionBump part of the ids, because members with different revisions must not form one cluster
+     * @throws StartException if {@code --initial-cluster} does not contain this member, or has the same peer URLs twice
+     */
+    public static InitialCluster restored(
+            String name, MemberConfig.Bootstrap bootstrap, long snapshotHash, long revisionBump) {
+        String token = bootstrap.token() + "\n" + Long.toHexString(snapshotHash)
+                + (revisionBump == 0 ? "" : "+" + revisionBump);
+        return of(name, bootstrap, token);
+    }
+
     /** Like {@link #of(MemberConfig)}, with another token. */
-    static InitialCluster of(String name, MemberConfig.Bootstrap bootstrap, String token) {
+    private static InitialCluster of(String name, MemberConfig.Bootstrap bootstrap, String token) {
         List<MemberRow> members = new ArrayList<>();
         Set<Long> ids = new HashSet<>();
         long self = 0;

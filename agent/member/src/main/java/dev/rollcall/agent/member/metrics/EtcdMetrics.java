@@ -189,15 +189,15 @@ public final class EtcdMetrics {
      * removed members.
      */
     private void members(long self, MemberTable members) {
-        dynamicSeries(
+        metrics.dynamicSeries(
                 "etcd_network_known_peers",
                 "1 for each member, 0 for removed members.",
                 "gauge",
                 "Remote",
                 () -> {
-                    Map<Long, Double> known = new HashMap<>();
-                    members.removed().forEach(id -> known.put(id, 0.0));
-                    members.rows().forEach(row -> known.put(row.id(), 1.0));
+                    Map<String, Double> known = new TreeMap<>();
+                    members.removed().forEach(id -> known.put(Long.toHexString(id), 0.0));
+                    members.rows().forEach(row -> known.put(Long.toHexString(row.id()), 1.0));
                     return known;
                 },
                 "Local",
@@ -262,26 +262,11 @@ public final class EtcdMetrics {
             Supplier<Map<Long, PeerTraffic>> peers,
             ToDoubleFunction<PeerTraffic> value,
             String... labels) {
-        dynamicSeries(
-                name,
-                help,
-                type,
-                label,
-                () -> {
-                    Map<Long, Double> values = new HashMap<>();
-                    peers.get().forEach((id, peer) -> values.put(id, value.applyAsDouble(peer)));
-                    return values;
-                },
-                labels);
-    }
-
-    private void dynamicSeries(
-            String name, String help, String type, String label, Supplier<Map<Long, Double>> values, String... labels) {
-        Supplier<Map<String, Double>> named = () -> {
-            Map<String, Double> byName = new TreeMap<>();
-            values.get().forEach((id, value) -> byName.put(Long.toHexString(id), value));
-            return byName;
+        Supplier<Map<String, Double>> series = () -> {
+            Map<String, Double> values = new TreeMap<>();
+            peers.get().forEach((id, peer) -> values.put(Long.toHexString(id), value.applyAsDouble(peer)));
+            return values;
         };
-        metrics.dynamicSeries(name, help, type, label, named, labels);
+        metrics.dynamicSeries(name, help, type, label, series, labels);
     }
 }

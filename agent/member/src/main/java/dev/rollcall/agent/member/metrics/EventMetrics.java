@@ -2,11 +2,13 @@ package dev.rollcall.agent.member.metrics;
 
 import dev.rollcall.agent.member.api.MemberEvents;
 import dev.rollcall.agent.metrics.Counter;
+import dev.rollcall.agent.metrics.Gauge;
 import dev.rollcall.agent.metrics.Histogram;
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.sqlite.SnapshotCounts;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
@@ -26,7 +28,9 @@ public abstract class EventMetrics implements MemberEvents {
     private final Histogram copies;
     private final Histogram defragmentations;
     private final AppliedCommands commands;
-    private final CompactionTimes compactions;
+    private final Histogram compactionPauses;
+    private final Histogram compactions;
+    private final Gauge lastCompaction;
     private final Counter promotions;
     private final Counter leaders;
     private final LongFunction<Histogram> roundTrips;
@@ -54,7 +58,19 @@ public abstract class EventMetrics implements MemberEvents {
                 0.1,
                 13);
         commands = new AppliedCommands(metrics);
-        compactions = new CompactionTimes(metrics);
+        compactionPauses = metrics.histogram(
+                "etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds",
+                "Milliseconds that one step of a compaction blocked other changes.",
+                1,
+                13);
+        compactions = metrics.histogram(
+                "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds",
+                "Milliseconds until a compaction had deleted all superseded revisions.",
+                100,
+                14);
+        lastCompaction = metrics.gauge(
+                "etcd_debugging_mvcc_db_compaction_last",
+                "Time of the last completed compaction in seconds since 1970; 0 if there was none since the start.");
         promotions = metrics.counter(
                 "etcd_server_learner_promote_successes", "Learners promoted while this member was the leader.");
         leaders = metrics.counter("etcd_server_leader_changes_seen_total", "Leader changes observed by this member.");
@@ -107,12 +123,13 @@ public abstract class EventMetrics implements MemberEvents {
 
     @Override
     public void compactionStep(long nanos) {
-        compactions.step(nanos);
+        compactionPauses.record((double) TimeUnit.NANOSECONDS.toMillis(nanos));
     }
 
     @Override
     public void compacted(long nanos) {
-        compactions.finished(nanos);
+        compactions.record((double) TimeUnit.NANOSECONDS.toMillis(nanos));
+        lastCompaction.set((double) TimeUnit.MILLISECONDS.toSeconds(System.currentTimeMillis()));
     }
 
     @Override

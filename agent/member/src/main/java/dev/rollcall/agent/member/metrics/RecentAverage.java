@@ -10,8 +10,6 @@ final class RecentAverage {
 
     private volatile double seconds;
 
-    RecentAverage() {}
-
     /** Records a duration. */
     void recordNanos(long nanos) {
         double before = seconds;

@@ -443,11 +443,6 @@ class ProposalsTest {
         }
 
         @Override
-        public long durableIndex() {
-            return 0;
-        }
-
-        @Override
         public long dbSizeBytes() {
             return 1;
         }

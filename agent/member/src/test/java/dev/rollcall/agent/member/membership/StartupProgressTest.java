@@ -149,11 +149,6 @@ class StartupProgressTest {
             }
 
             @Override
-            public long durableIndex() {
-                return committed;
-            }
-
-            @Override
             public long dbSizeBytes() {
                 return 1;
             }
