@@ -83,8 +83,8 @@ public final class AgentSessions {
     /** Fails if a check of a new session is missing or critical, or if there are too many sessions. */
     Future<Void> admit(Session session) {
         if (isNeededBy(session) && units.get() + units(session) > MAX_SESSIONS) {
-            throw new Refusal(
-                    Refusal.Kind.BUSY,
+            throw new RefusedOperation(
+                    RefusedOperation.Kind.BUSY,
                     "too many sessions without a TTL or with checks of services (limit " + MAX_SESSIONS
                             + "): add a TTL, or destroy sessions");
         }
@@ -94,13 +94,14 @@ public final class AgentSessions {
         return checks(session)
                 .compose(state -> state.failure() == null
                         ? Future.succeededFuture()
-                        : Future.failedFuture(new Refusal(Refusal.Kind.FAILED_CHECK, state.failure())));
+                        : Future.failedFuture(
+                                new RefusedOperation(RefusedOperation.Kind.FAILED_CHECK, state.failure())));
     }
 
     private Future<SessionChecks.State> checks(Session session) {
         return lookup.isStale()
-                ? Future.failedFuture(
-                        new Refusal(Refusal.Kind.BUSY, "this agent has not loaded the health checks yet: try again"))
+                ? Future.failedFuture(new RefusedOperation(
+                        RefusedOperation.Kind.BUSY, "this agent has not loaded the health checks yet: try again"))
                 : catalog.all().map(all -> SessionChecks.of(session, all.services()));
     }
 
@@ -112,8 +113,8 @@ public final class AgentSessions {
                         EtcdError.PERMISSION_DENIED.matches(cause)
                                         || EtcdError.USER_EMPTY.matches(cause)
                                         || EtcdError.AUTH_FAILED.matches(cause)
-                                ? new Refusal(
-                                        Refusal.Kind.DENIED,
+                                ? new RefusedOperation(
+                                        RefusedOperation.Kind.DENIED,
                                         "Permission denied: this agent cannot renew or end the session ("
                                                 + cause.getMessage()
                                                 + "): add a TTL and leave out checks of services, or permit its --read-user to write consul/")

@@ -148,8 +148,8 @@ public final class KeyOperations {
                 .build();
     }
 
-    private static Refusal contended() {
-        return new Refusal(Refusal.Kind.BUSY, "too many concurrent changes of this key: try again");
+    private static RefusedOperation contended() {
+        return new RefusedOperation(RefusedOperation.Kind.BUSY, "too many concurrent changes of this key: try again");
     }
 
     private Future<TxnResponse> txn(TxnRequest txn) {

@@ -158,7 +158,7 @@ record SessionRequest(
         throw invalid(name, "a list of at most " + MAX_CHECKS + " checks, each with its id");
     }
 
-    private static Refusal invalid(String name, String valid) {
-        return new Refusal(Refusal.Kind.INVALID, "Invalid " + name + ": use " + valid);
+    private static RefusedOperation invalid(String name, String valid) {
+        return new RefusedOperation(RefusedOperation.Kind.INVALID, "Invalid " + name + ": use " + valid);
     }
 }

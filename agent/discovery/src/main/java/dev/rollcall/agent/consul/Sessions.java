@@ -54,8 +54,8 @@ public final class Sessions {
         SessionRequest request = SessionRequest.parse(body, id, node);
         Session draft = new Session(id, 0, 0, request.definition(), 0);
         if (draft.isBoundToAgent() && !draft.isOf(node)) {
-            throw new Refusal(
-                    Refusal.Kind.INVALID,
+            throw new RefusedOperation(
+                    RefusedOperation.Kind.INVALID,
                     "A session without a TTL can only be created on the agent of its node: add a TTL, or leave out Node");
         }
         long ttlSeconds = ttlSeconds(request.ttl(), draft);

@@ -2,7 +2,7 @@ package dev.rollcall.agent.http.consul.common;
 
 import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.catalog.QueryFailures;
-import dev.rollcall.agent.consul.Refusal;
+import dev.rollcall.agent.consul.RefusedOperation;
 import dev.rollcall.agent.http.RequestFailures;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.storage.api.EtcdError;
@@ -20,7 +20,7 @@ public final class ConsulErrors {
         }
         Throwable cause = context.failure();
         EtcdException error = StoreErrors.of(cause);
-        if (cause instanceof Refusal refusal) {
+        if (cause instanceof RefusedOperation refusal) {
             int status = switch (refusal.kind()) {
                 case INVALID -> 400;
                 case DENIED -> 403;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.consul;
 
 /** An operation on keys or sessions is refused. The message is Consul's text where it has one. */
-public final class Refusal extends RuntimeException {
+public final class RefusedOperation extends RuntimeException {
     private final Kind kind;
 
     /** Why an operation is refused. */
@@ -16,7 +16,7 @@ public final class Refusal extends RuntimeException {
         BUSY
     }
 
-    Refusal(Kind kind, String text) {
+    RefusedOperation(Kind kind, String text) {
         super(text, null, false, false);
         this.kind = kind;
     }
