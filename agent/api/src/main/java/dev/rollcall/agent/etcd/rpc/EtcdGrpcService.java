@@ -3,7 +3,7 @@ package dev.rollcall.agent.etcd.rpc;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.grpc.CallHandler;
+import dev.rollcall.agent.etcd.rpc.GrpcMetrics.CallMeter;
 import dev.rollcall.agent.grpc.CallListener;
 import dev.rollcall.agent.grpc.GrpcService;
 import dev.rollcall.agent.grpc.ServerCall;
@@ -17,10 +17,11 @@ public final class EtcdGrpcService {
     /** What etcd allows a message beyond the request in it. */
     public static final int OVERHEAD_BYTES = 512 * 1024;
 
-    private final Backend backend;
+    private final ServiceRegistry services = new ServiceRegistry();
+    private final GrpcMetrics meters;
 
-    private EtcdGrpcService(Backend backend) {
-        this.backend = backend;
+    private EtcdGrpcService(GrpcMetrics meters) {
+        this.meters = meters;
     }
 
     /** Handles the calls of one method, which are counted. */
@@ -36,35 +37,35 @@ public final class EtcdGrpcService {
      * @param reflection whether clients can read the definitions of the services
      * @param meters count the calls
      */
-    public static GrpcService of(Backend backend, long maxRequestBytes, boolean reflection, CallMeter.Source meters) {
-        EtcdGrpcService etcd = new EtcdGrpcService(backend);
-        ServiceRegistry services = new ServiceRegistry();
+    public static GrpcService of(Backend backend, long maxRequestBytes, boolean reflection, GrpcMetrics meters) {
+        EtcdGrpcService etcd = new EtcdGrpcService(meters);
         for (EtcdMethod method : EtcdMethod.values()) {
-            services.add(
+            etcd.add(
+                    method.type(),
                     method.service(),
                     method.method(),
-                    metered(
-                            meters.of(method.type(), method.service(), method.method()),
-                            (call, headers) -> etcd.start(method, call, headers)));
+                    (call, headers) -> start(backend, method, call, headers));
         }
-        HealthService.addTo(services, meters);
+        HealthService.addTo(etcd);
         if (reflection) {
-            ReflectionService.addTo(services, meters);
+            ReflectionService.addTo(etcd);
         }
         return new GrpcService(
-                services,
+                etcd.services,
                 Math.toIntExact(maxRequestBytes + OVERHEAD_BYTES),
                 CallErrors.status(EtcdError.TOO_MANY_REQUESTS.exception()));
     }
 
-    static CallHandler metered(CallMeter meter, MeteredHandler handler) {
-        return (call, headers) -> {
+    /** Adds a method whose calls are counted. The type is that of {@link GrpcMetrics#of}. */
+    void add(String type, String service, String method, MeteredHandler handler) {
+        CallMeter meter = meters.of(type, service, method);
+        services.add(service, method, (call, headers) -> {
             meter.started(headers.get(EtcdMetadata.CLIENT_API_VERSION));
             return handler.start(new MeteredCall(call, meter), headers);
-        };
+        });
     }
 
-    private CallListener start(EtcdMethod method, MeteredCall metered, Http2Headers headers) {
+    private static CallListener start(Backend backend, EtcdMethod method, MeteredCall metered, Http2Headers headers) {
         ServerCall call = metered.call();
         CallContext context;
         try {

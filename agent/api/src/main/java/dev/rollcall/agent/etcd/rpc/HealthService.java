@@ -4,7 +4,6 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
 import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.grpc.CallListener;
-import dev.rollcall.agent.grpc.ServiceRegistry;
 import dev.rollcall.agent.grpc.UnaryListener;
 import java.io.IOException;
 
@@ -19,16 +18,9 @@ final class HealthService {
 
     private HealthService() {}
 
-    static void addTo(ServiceRegistry services, CallMeter.Source meters) {
-        services.add(
-                        NAME,
-                        "Check",
-                        EtcdGrpcService.metered(meters.of("unary", NAME, "Check"), (call, headers) -> new Check(call)))
-                .add(
-                        NAME,
-                        "Watch",
-                        EtcdGrpcService.metered(
-                                meters.of("server_stream", NAME, "Watch"), (call, headers) -> new Watch(call)));
+    static void addTo(EtcdGrpcService services) {
+        services.add("unary", NAME, "Check", (call, headers) -> new Check(call));
+        services.add("server_stream", NAME, "Watch", (call, headers) -> new Watch(call));
     }
 
     private static final class Check extends UnaryListener {

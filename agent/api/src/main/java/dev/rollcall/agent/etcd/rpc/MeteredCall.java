@@ -1,6 +1,7 @@
 package dev.rollcall.agent.etcd.rpc;
 
 import dev.rollcall.agent.base.GrpcStatus;
+import dev.rollcall.agent.etcd.rpc.GrpcMetrics.CallMeter;
 import dev.rollcall.agent.grpc.ServerCall;
 
 /** A call whose messages and outcome are counted. */

@@ -5,7 +5,6 @@ import com.google.protobuf.Descriptors.GenericDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.grpc.CallListener;
-import dev.rollcall.agent.grpc.ServiceRegistry;
 import dev.rollcall.storage.api.ElectionProto;
 import dev.rollcall.storage.api.ErrorResponse;
 import dev.rollcall.storage.api.ExtensionNumberResponse;
@@ -74,13 +73,9 @@ final class ReflectionService implements CallListener {
         call.call().markLongLived();
     }
 
-    static void addTo(ServiceRegistry services, CallMeter.Source meters) {
+    static void addTo(EtcdGrpcService services) {
         for (String name : NAMES) {
-            services.add(
-                    name,
-                    METHOD,
-                    EtcdGrpcService.metered(
-                            meters.of("bidi_stream", name, METHOD), (call, headers) -> new ReflectionService(call)));
+            services.add("bidi_stream", name, METHOD, (call, headers) -> new ReflectionService(call));
         }
     }
 

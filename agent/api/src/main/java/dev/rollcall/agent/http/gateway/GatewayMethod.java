@@ -4,7 +4,8 @@ import static java.util.Map.entry;
 
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.etcd.rpc.CallMeter;
+import dev.rollcall.agent.etcd.rpc.GrpcMetrics;
+import dev.rollcall.agent.etcd.rpc.GrpcMetrics.CallMeter;
 import dev.rollcall.storage.api.ElectionProto;
 import dev.rollcall.storage.api.LockProto;
 import dev.rollcall.storage.api.Rpc;
@@ -85,12 +86,12 @@ record GatewayMethod(EtcdMethod method, CallMeter meter) {
             entry("/v3/auth/role/revoke", EtcdMethod.ROLE_REVOKE_PERMISSION));
 
     /** Returns the methods by path. */
-    static Map<String, GatewayMethod> byPath(CallMeter.Source meters) {
+    static Map<String, GatewayMethod> byPath(GrpcMetrics meters) {
         return PATHS.entrySet().stream()
                 .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, path -> of(path.getValue(), meters)));
     }
 
-    private static GatewayMethod of(EtcdMethod method, CallMeter.Source meters) {
+    private static GatewayMethod of(EtcdMethod method, GrpcMetrics meters) {
         return new GatewayMethod(method, meters.of(method.type(), method.service(), method.method()));
     }
 

@@ -8,8 +8,8 @@ import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.etcd.rpc.CallMeter;
 import dev.rollcall.agent.etcd.rpc.EtcdGrpcService;
+import dev.rollcall.agent.etcd.rpc.GrpcMetrics;
 import dev.rollcall.agent.grpc.ClientConnections;
 import dev.rollcall.agent.grpc.ClientMemory;
 import dev.rollcall.agent.grpc.GrpcTimeout;
@@ -65,7 +65,7 @@ public final class GatewayRoutes {
      * @param meters count the calls together with those of gRPC clients
      * @param clients count the unsent responses of streams together with those of gRPC clients
      */
-    public GatewayRoutes(Backend backend, int maxRequestBytes, CallMeter.Source meters, ClientConnections clients) {
+    public GatewayRoutes(Backend backend, int maxRequestBytes, GrpcMetrics meters, ClientConnections clients) {
         this.clients = clients;
         this.backend = backend;
         this.methods = GatewayMethod.byPath(meters);

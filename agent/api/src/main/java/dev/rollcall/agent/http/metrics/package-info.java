@@ -1,4 +1,4 @@
-/** Metrics of gRPC calls, and the Prometheus endpoint. */
+/** The Prometheus endpoint. */
 @NullMarked
 @API(status = API.Status.INTERNAL)
 package dev.rollcall.agent.http.metrics;

@@ -5,7 +5,6 @@ import dev.rollcall.agent.grpc.ConnectionLimits;
 import dev.rollcall.agent.grpc.GrpcServer;
 import dev.rollcall.agent.grpc.GrpcService;
 import dev.rollcall.agent.grpc.ReadinessGate;
-import dev.rollcall.agent.http.metrics.GrpcMetrics;
 import dev.rollcall.agent.metrics.Metrics;
 
 /** Serves backends with the gRPC services of an agent. */

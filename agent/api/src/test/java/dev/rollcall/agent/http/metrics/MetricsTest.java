@@ -5,7 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.etcd.rpc.CallMeter;
+import dev.rollcall.agent.etcd.rpc.GrpcMetrics;
+import dev.rollcall.agent.etcd.rpc.GrpcMetrics.CallMeter;
 import dev.rollcall.agent.member.api.MemberEvents;
 import dev.rollcall.agent.member.api.MemberInfo;
 import dev.rollcall.agent.member.api.RequestTimes;

@@ -1,7 +1,6 @@
-package dev.rollcall.agent.http.metrics;
+package dev.rollcall.agent.etcd.rpc;
 
 import dev.rollcall.agent.base.GrpcStatus;
-import dev.rollcall.agent.etcd.rpc.CallMeter;
 import dev.rollcall.agent.metrics.Counter;
 import dev.rollcall.agent.metrics.Histogram;
 import dev.rollcall.agent.metrics.Metrics;
@@ -16,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * versions. The series of a method are created with its first call, which keeps the page short on agents with few
  * clients.
  */
-public final class GrpcMetrics implements CallMeter.Source {
+public final class GrpcMetrics {
     /** Default bounds of Prometheus client libraries; histograms can only be aggregated if their bounds are equal. */
     private static final double[] CALLS = {0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10};
 
@@ -42,9 +41,13 @@ public final class GrpcMetrics implements CallMeter.Source {
                 metrics.counter("etcd_network_client_grpc_sent_bytes_total", "Bytes of messages sent to gRPC clients.");
     }
 
-    @Override
+    /**
+     * The meter of a method.
+     *
+     * @param type as go-grpc-prometheus names it: unary, server_stream or bidi_stream
+     */
     public CallMeter of(String type, String service, String method) {
-        return new Method(type, service, method);
+        return new CallMeter(type, service, method);
     }
 
     /** Number of calls by the API version of the client. */
@@ -76,37 +79,38 @@ public final class GrpcMetrics implements CallMeter.Source {
         }
     }
 
-    private final class Method implements CallMeter {
+    /** Counts the calls of one gRPC method. Called on event loops, several times a call: must be cheap and never block. */
+    public final class CallMeter {
         private final String[] labels;
         private final Versions versions;
         private final boolean timed;
         private volatile @Nullable Series series;
 
-        Method(String type, String service, String method) {
+        private CallMeter(String type, String service, String method) {
             this.labels = new String[] {"grpc_type", type, "grpc_service", service, "grpc_method", method};
             this.versions = "unary".equals(type) ? unary : streams;
             this.timed = !WAITING.contains(method);
         }
 
-        @Override
+        /** A call has begun. */
         public void started(@Nullable CharSequence clientApiVersion) {
             series().started.increment();
             versions.count(clientApiVersion == null ? "unknown" : clientApiVersion.toString());
         }
 
-        @Override
+        /** A request message of so many bytes has arrived. */
         public void received(int bytes) {
             series().received.increment();
             receivedBytes.add(bytes);
         }
 
-        @Override
+        /** A response message of so many bytes was sent. */
         public void sent(int bytes) {
             series().sent.increment();
             sentBytes.add(bytes);
         }
 
-        @Override
+        /** A call has ended with this gRPC status. */
         public void handled(int status, long nanos) {
             Series known = series();
             known.handled[status >= 0 && status < known.handled.length ? status : GrpcStatus.UNKNOWN].increment();
