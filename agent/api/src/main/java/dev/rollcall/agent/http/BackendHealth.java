@@ -163,7 +163,7 @@ public final class BackendHealth implements HealthSource {
         return EtcdError.USER_EMPTY.matches(failure) || EtcdError.PERMISSION_DENIED.matches(failure);
     }
 
-    private static <T extends Message> Future<T> parse(Parser<T> parser, byte[] bytes) {
+    static <T extends Message> Future<T> parse(Parser<T> parser, byte[] bytes) {
         try {
             return Future.succeededFuture(parser.parseFrom(bytes));
         } catch (InvalidProtocolBufferException e) {

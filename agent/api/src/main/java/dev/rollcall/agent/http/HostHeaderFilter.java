@@ -22,16 +22,12 @@ public final class HostHeaderFilter implements Handler<RoutingContext> {
     private final Set<String> names = new HashSet<>();
     private final boolean allowAll;
 
-    private HostHeaderFilter(boolean allowAll) {
-        this.allowAll = allowAll;
-    }
 
-    /** Returns the rule that accepts these names and {@code localhost}; {@code *} stands for any. */
-    public static HostHeaderFilter of(List<String> names) {
-        HostHeaderFilter rule = new HostHeaderFilter(names.contains("*"));
-        rule.names.add("localhost");
-        names.forEach(name -> rule.names.add(normalized(name)));
-        return rule;
+    /** Accepts these names and {@code localhost}; {@code *} stands for any. */
+    public HostHeaderFilter(List<String> allowed) {
+        allowAll = allowed.contains("*");
+        names.add("localhost");
+        allowed.forEach(name -> names.add(normalized(name)));
     }
 
     @Override

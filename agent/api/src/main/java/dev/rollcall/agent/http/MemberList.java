@@ -73,7 +73,8 @@ public final class MemberList {
         CallContext context = CallContext.internal(false, LIST_TIMEOUT_MS);
         Future<List<Member>> members = backend.unary(EtcdMethod.MEMBER_LIST, list, context)
                 .timeout(LIST_TIMEOUT_MS, TimeUnit.MILLISECONDS)
-                .compose(MemberList::members);
+                .compose(bytes -> BackendHealth.parse(MemberListResponse.parser(), bytes))
+                .map(MemberListResponse::getMembersList);
         Future<@Nullable StatusResponse> own = status(backend.unary(EtcdMethod.STATUS, status, context));
         return members.compose(
                 all -> own.compose(ownStatus -> statusOfOthers(all, ownStatus)).map(known -> toJson(all, known)));
@@ -132,14 +133,6 @@ public final class MemberList {
             response.add(row);
         }
         return response;
-    }
-
-    private static Future<List<Member>> members(byte[] bytes) {
-        try {
-            return Future.succeededFuture(MemberListResponse.parseFrom(bytes).getMembersList());
-        } catch (InvalidProtocolBufferException e) {
-            return Future.failedFuture(e);
-        }
     }
 
     /** Returns the status, or null if the member does not respond. */

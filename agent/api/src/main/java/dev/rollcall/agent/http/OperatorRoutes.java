@@ -42,7 +42,7 @@ public final class OperatorRoutes {
      */
     public static void mount(Vertx vertx, Router router, Parts parts) {
         mountAlways(vertx, router, parts.health(), parts.metrics());
-        router.route().handler(HostHeaderFilter.of(parts.hostNames()));
+        router.route().handler(new HostHeaderFilter(parts.hostNames()));
         router.get("/v1/members").handler(new MemberList(parts.backend(), parts.probe())::respond);
         router.route("/v1/members").handler(AllowedMethods.refuse("GET", Problem::send));
         router.errorHandler(

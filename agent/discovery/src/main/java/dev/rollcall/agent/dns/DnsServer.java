@@ -11,6 +11,7 @@ import dev.rollcall.registry.table.Lookup;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
@@ -141,11 +142,11 @@ public final class DnsServer {
                     + ": cannot resolve the host name; choose another --dns-listen"));
         }
         // Bind TCP first: it always fails if the port is in use, whereas UDP ports can be shared with another process.
-        return bind(tcp(), address)
-                .compose(v -> bind(udp(), address))
+        return bound(bindTcp(address))
+                .compose(v -> bound(bindUdp(address)))
                 .onSuccess(v -> {
                     ownAddresses(address)
-                            .forEach(own -> bind(udp(), own)
+                            .forEach(own -> bound(bindUdp(own))
                                     .onFailure(e -> LOG.debug(
                                             "cannot open a separate UDP socket for {}: {}", own, e.getMessage())));
                     LOG.info("serving DNS on {} over UDP and TCP (--dns-listen)", listen);
@@ -185,13 +186,8 @@ public final class DnsServer {
         }
     }
 
-    private interface Binding {
-        io.netty.channel.ChannelFuture to(InetSocketAddress address);
-    }
-
-    private Future<Channel> bind(Binding binding, InetSocketAddress address) {
+    private Future<Channel> bound(ChannelFuture binds) {
         Promise<Channel> bound = Promise.promise();
-        io.netty.channel.ChannelFuture binds = binding.to(address);
         binds.addListener(done -> {
             if (done.isSuccess()) {
                 synchronized (listeners) {
@@ -205,27 +201,25 @@ public final class DnsServer {
         return bound.future();
     }
 
-    private Binding udp() {
-        return address -> {
-            InetAddress host = address.getAddress();
-            Bootstrap bootstrap = new Bootstrap()
-                    .group(loop)
-                    .channelFactory(() -> Sockets.datagram(host))
-                    .option(ChannelOption.SO_REUSEADDR, true)
-                    .option(
-                            ChannelOption.RECVBUF_ALLOCATOR,
-                            new FixedRecvByteBufAllocator(
-                                    DATAGRAM_BYTES * (Sockets.isEpoll() ? DATAGRAMS_READ_AT_ONCE : 1)))
-                    .handler(new UdpHandler(service));
-            if (Sockets.isEpoll()) {
-                bootstrap.option(EpollChannelOption.MAX_DATAGRAM_PAYLOAD_SIZE, DATAGRAM_BYTES);
-            }
-            return bootstrap.bind(address);
-        };
+    private ChannelFuture bindUdp(InetSocketAddress address) {
+        InetAddress host = address.getAddress();
+        Bootstrap bootstrap = new Bootstrap()
+                .group(loop)
+                .channelFactory(() -> Sockets.datagram(host))
+                .option(ChannelOption.SO_REUSEADDR, true)
+                .option(
+                        ChannelOption.RECVBUF_ALLOCATOR,
+                        new FixedRecvByteBufAllocator(
+                                DATAGRAM_BYTES * (Sockets.isEpoll() ? DATAGRAMS_READ_AT_ONCE : 1)))
+                .handler(new UdpHandler(service));
+        if (Sockets.isEpoll()) {
+            bootstrap.option(EpollChannelOption.MAX_DATAGRAM_PAYLOAD_SIZE, DATAGRAM_BYTES);
+        }
+        return bootstrap.bind(address);
     }
 
-    private Binding tcp() {
-        return address -> new ServerBootstrap()
+    private ChannelFuture bindTcp(InetSocketAddress address) {
+        return new ServerBootstrap()
                 .group(loop)
                 .channelFactory(() -> Sockets.server(address.getAddress()))
                 .option(ChannelOption.SO_REUSEADDR, true)

@@ -31,17 +31,9 @@ public final class BodyMemory {
 
         void end(@Nullable RejectedException failure) {
             if (context == null) {
-                complete(failure);
+                reserved.complete(null, failure);
             } else {
-                context.runOnContext(v -> complete(failure));
-            }
-        }
-
-        private void complete(@Nullable RejectedException failure) {
-            if (failure == null) {
-                reserved.complete();
-            } else {
-                reserved.fail(failure);
+                context.runOnContext(v -> reserved.complete(null, failure));
             }
         }
     }

@@ -234,7 +234,12 @@ public final class GatewayRoutes {
                     boolean many = method.rpc().isClientStreaming();
                     byte[] first = many ? new byte[0] : decode(method, body);
                     GatewayStream stream = GatewayStream.open(
-                            context.vertx(), backend, method, metadata, unsent, new HttpOutput(context));
+                            context.vertx(),
+                            backend,
+                            method,
+                            metadata,
+                            unsent,
+                            new HttpOutput(context.response().setChunked(true)));
                     ClientDisconnect.handle(context.response(), stream::cancel);
                     if (many) {
                         return stream.receive(body).onSuccess(all -> stream.halfClose());
@@ -284,9 +289,6 @@ public final class GatewayRoutes {
     }
 
     private record HttpOutput(HttpServerResponse response) implements GatewayStream.Output {
-        HttpOutput(RoutingContext context) {
-            this(context.response().setChunked(true));
-        }
 
         @Override
         public Future<Void> send(Buffer line) {
