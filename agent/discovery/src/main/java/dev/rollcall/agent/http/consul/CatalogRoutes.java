@@ -4,6 +4,7 @@ import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.catalog.Selection;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.Parameters;
+import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.TableQueries.Elements;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.registry.dns.DerivedLabel;
@@ -215,8 +216,7 @@ final class CatalogRoutes {
     void checksInState(RoutingContext context) {
         String state = context.pathParam("state");
         if (!List.of("any", Check.PASSING, Check.WARNING, Check.CRITICAL).contains(state)) {
-            ConsulResponse.error(context, 400, "Invalid check state: use any, passing, warning or critical");
-            return;
+            throw new RejectedException(400, "Invalid check state: use any, passing, warning or critical");
         }
         Predicate<ServiceEntry> selected = nodeMeta(context);
         queries.list(

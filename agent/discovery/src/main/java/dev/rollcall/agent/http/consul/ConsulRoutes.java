@@ -11,6 +11,7 @@ import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.common.ConsulErrors;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.registry.Registry;
+import dev.rollcall.registry.model.Status;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.Route;
@@ -126,9 +127,9 @@ public final class ConsulRoutes {
         put(router, "/v1/agent/maintenance", registration::agentMaintenance);
         put(router, "/v1/agent/check/register", registration::registerCheck);
         put(router, "/v1/agent/check/deregister/:id", registration::deregisterCheck);
-        put(router, "/v1/agent/check/pass/:id", registration::pass);
-        put(router, "/v1/agent/check/warn/:id", registration::warn);
-        put(router, "/v1/agent/check/fail/:id", registration::fail);
+        put(router, "/v1/agent/check/pass/:id", context -> registration.report(context, Status.PASSING));
+        put(router, "/v1/agent/check/warn/:id", context -> registration.report(context, Status.WARNING));
+        put(router, "/v1/agent/check/fail/:id", context -> registration.report(context, Status.CRITICAL));
         put(router, "/v1/agent/check/update/:id", registration::update);
     }
 

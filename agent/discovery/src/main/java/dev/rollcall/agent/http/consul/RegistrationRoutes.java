@@ -1,14 +1,12 @@
 package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.agent.http.Parameters;
-import dev.rollcall.agent.http.consul.common.ConsulResponse;
+import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.check.CheckView;
 import dev.rollcall.registry.dns.DerivedLabel;
 import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.local.LocalServices;
-import dev.rollcall.registry.local.NotSavedException;
-import dev.rollcall.registry.local.UnknownServiceException;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
@@ -22,7 +20,6 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /** Routes below {@code /v1/agent} that register services and checks with this agent, and change their status. */
 final class RegistrationRoutes {
@@ -52,15 +49,14 @@ final class RegistrationRoutes {
     }
 
     void register(RoutingContext context) {
-        run(context, () -> {
-            ServiceDefinition definition = ServiceBody.parse(JsonBody.of(context), agent);
-            boolean replace = Parameters.flag(context, "replace-existing-checks");
-            String label = Objects.requireNonNull(definition.id());
-            return requireNotConfigured(label)
-                    .compose(ignored -> services.register(definition, !replace))
-                    .compose(ignored -> deregisterOthers(definition.name(), label))
-                    .compose(ignored -> table.await(definition.name(), label));
-        });
+        ServiceDefinition definition = ServiceBody.parse(JsonBody.of(context), agent);
+        boolean replace = Parameters.flag(context, "replace-existing-checks");
+        String label = Objects.requireNonNull(definition.id());
+        Future<Void> registered = requireNotConfigured(label)
+                .compose(ignored -> services.register(definition, !replace))
+                .compose(ignored -> deregisterOthers(definition.name(), label))
+                .compose(ignored -> table.await(definition.name(), label));
+        respond(context, registered);
     }
 
     private Future<Void> requireNotConfigured(String label) {
@@ -92,85 +88,77 @@ final class RegistrationRoutes {
     }
 
     void deregister(RoutingContext context) {
-        withService(context, service -> withinTime(services.deregister(service.name(), service.label())));
+        withService(
+                context,
+                context.pathParam("id"),
+                service -> withinTime(services.deregister(service.name(), service.label())));
     }
 
     void maintenance(RoutingContext context) {
         withService(
                 context,
+                context.pathParam("id"),
                 service -> services.setMaintenance(
                         service.name(), service.label(), required(context, "enable"), reason(context)));
     }
 
     /** Maintenance mode of this agent, which applies to all its services. */
     void agentMaintenance(RoutingContext context) {
-        run(context, () -> {
-            boolean enable = required(context, "enable");
-            return services.setAgentMaintenance(enable, reason(context))
-                    .compose(ignored -> registered())
-                    .compose(all -> Future.join(all.stream()
-                            .map(service -> table.await(service.name(), service.label()))
-                            .toList()))
-                    .mapEmpty();
-        });
+        boolean enable = required(context, "enable");
+        Future<?> shown = services.setAgentMaintenance(enable, reason(context))
+                .compose(ignored -> registered())
+                .compose(all -> Future.join(all.stream()
+                        .map(service -> table.await(service.name(), service.label()))
+                        .toList()));
+        respond(context, shown);
     }
 
     void registerCheck(RoutingContext context) {
-        run(context, () -> {
-            JsonBody body = JsonBody.of(context);
-            String serviceId = body.text("ServiceID");
-            if (body.text("Name").isEmpty()) {
-                throw new InvalidServiceException("Missing check name");
-            }
-            if (serviceId.isEmpty()) {
-                throw new InvalidServiceException(
-                        "Missing ServiceID: checks of the node itself are not supported, only checks of a service");
-            }
-            CheckDefinition check = CheckBody.parse(body, body.text("Name"), "");
-            return change(service(serviceId), service -> services.addCheck(service.name(), service.label(), check));
-        });
+        JsonBody body = JsonBody.of(context);
+        String serviceId = body.text("ServiceID");
+        if (body.text("Name").isEmpty()) {
+            throw new InvalidServiceException("Missing check name");
+        }
+        if (serviceId.isEmpty()) {
+            throw new InvalidServiceException(
+                    "Missing ServiceID: checks of the node itself are not supported, only checks of a service");
+        }
+        CheckDefinition check = CheckBody.parse(body, body.text("Name"), "");
+        withService(context, serviceId, service -> services.addCheck(service.name(), service.label(), check));
     }
 
     void deregisterCheck(RoutingContext context) {
         String id = context.pathParam("id");
-        run(context, () -> withCheck(id, service -> services.removeCheck(service.name(), service.label(), id)));
+        respond(context, withCheck(id, service -> services.removeCheck(service.name(), service.label(), id)));
     }
 
-    void pass(RoutingContext context) {
-        run(context, () -> report(context, Status.PASSING, context.request().getParam("note", "")));
-    }
-
-    void warn(RoutingContext context) {
-        run(context, () -> report(context, Status.WARNING, context.request().getParam("note", "")));
-    }
-
-    void fail(RoutingContext context) {
-        run(context, () -> report(context, Status.CRITICAL, context.request().getParam("note", "")));
+    /** Sets the status of a TTL check, with the parameter {@code note} as its output. */
+    void report(RoutingContext context, Status status) {
+        report(context, status, context.request().getParam("note", ""));
     }
 
     void update(RoutingContext context) {
-        run(context, () -> {
-            JsonBody body = JsonBody.of(context);
-            Status status = switch (body.text("Status")) {
-                case Check.PASSING -> Status.PASSING;
-                case Check.WARNING -> Status.WARNING;
-                case Check.CRITICAL -> Status.CRITICAL;
-                default -> throw new InvalidServiceException("Invalid check status: use passing, warning or critical");
-            };
-            String output = body.text("Output");
-            body.refuseUnread();
-            return report(context, status, output);
-        });
+        JsonBody body = JsonBody.of(context);
+        Status status = switch (body.text("Status")) {
+            case Check.PASSING -> Status.PASSING;
+            case Check.WARNING -> Status.WARNING;
+            case Check.CRITICAL -> Status.CRITICAL;
+            default -> throw new InvalidServiceException("Invalid check status: use passing, warning or critical");
+        };
+        String output = body.text("Output");
+        body.refuseUnread();
+        report(context, status, output);
     }
 
-    private Future<Void> report(RoutingContext context, Status status, String output) {
+    private void report(RoutingContext context, Status status, String output) {
         String id = context.pathParam("id");
-        return withCheck(id, service -> services.report(service.name(), service.label(), id, status, output));
+        respond(
+                context,
+                withCheck(id, service -> services.report(service.name(), service.label(), id, status, output)));
     }
 
-    private void withService(RoutingContext context, Function<Registered, Future<Void>> change) {
-        String id = context.pathParam("id");
-        run(context, () -> change(service(id), change));
+    private void withService(RoutingContext context, String id, Function<Registered, Future<Void>> change) {
+        respond(context, change(service(id), change));
     }
 
     private Future<Void> change(Future<Registered> target, Function<Registered, Future<Void>> change) {
@@ -198,8 +186,10 @@ final class RegistrationRoutes {
                         .filter(service -> service.id().equals(id))
                         // A saved service can have an id that the configuration got later.
                         .min(Comparator.comparing(service -> service.service().configured()))
-                        .orElseThrow(() -> new UnknownIdException("Unknown service ID \"" + id
-                                + "\". Ensure that the service ID is passed, not the" + " service name.")));
+                        .orElseThrow(() -> new RejectedException(
+                                404,
+                                "Unknown service ID \"" + id
+                                        + "\". Ensure that the service ID is passed, not the service name.")));
     }
 
     /** Changes each service that has a check with this id. */
@@ -212,7 +202,8 @@ final class RegistrationRoutes {
                     .map(service -> change(Future.succeededFuture(service), change))
                     .toList();
             if (changes.isEmpty()) {
-                throw new UnknownIdException(
+                throw new RejectedException(
+                        404,
                         "Unknown check ID \"" + id + "\". Ensure that the check ID is passed, not the check name.");
             }
             return Future.join(changes).mapEmpty();
@@ -236,33 +227,8 @@ final class RegistrationRoutes {
         return Parameters.flag(context, name);
     }
 
-    /** Runs a change and sends an empty response or an error. */
-    private static void run(RoutingContext context, Supplier<Future<Void>> change) {
-        Future<Void> done;
-        try {
-            done = change.get();
-        } catch (InvalidServiceException invalid) {
-            done = Future.failedFuture(invalid);
-        }
-        done.onSuccess(ignored -> context.response().end()).onFailure(failure -> {
-            if (failure instanceof UnknownIdException || failure instanceof UnknownServiceException) {
-                ConsulResponse.error(context, 404, String.valueOf(failure.getMessage()));
-            } else if (failure instanceof InvalidServiceException) {
-                ConsulResponse.error(context, 400, String.valueOf(failure.getMessage()));
-            } else if (failure instanceof NotSavedException) {
-                ConsulResponse.error(context, 500, String.valueOf(failure.getMessage()));
-            } else {
-                context.fail(failure);
-            }
-        });
-    }
-
-    /** Thrown if no local service or check has the id of a request. */
-    private static final class UnknownIdException extends RuntimeException {
-        private static final long serialVersionUID = 1;
-
-        UnknownIdException(String message) {
-            super(message, null, false, false);
-        }
+    /** Sends an empty response when a change is done, or its error. */
+    private static void respond(RoutingContext context, Future<?> change) {
+        change.onSuccess(ignored -> context.response().end()).onFailure(context::fail);
     }
 }

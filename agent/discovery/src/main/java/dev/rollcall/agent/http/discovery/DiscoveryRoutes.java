@@ -279,9 +279,7 @@ public final class DiscoveryRoutes {
         }
         if (streams.incrementAndGet() > limits.streams()) {
             streams.decrementAndGet();
-            Problem.unavailable("too many event streams (limit " + limits.streams() + "): use another agent")
-                    .send(context);
-            return;
+            throw new RejectedException(503, "too many event streams (limit " + limits.streams() + "): use another agent");
         }
         new EventStream<>(context, lookup, incomplete, encoder, limits.heartbeatMs(), streams::decrementAndGet)
                 .open(title, subscribe);

@@ -58,9 +58,7 @@ public final class HistoryRoutes {
         }
         if (requests.incrementAndGet() > MAX_REQUESTS) {
             requests.decrementAndGet();
-            Problem.unavailable("too many concurrent requests for the history (limit " + MAX_REQUESTS + "): try again")
-                    .send(context);
-            return;
+            throw new RejectedException(503, "too many concurrent requests for the history (limit " + MAX_REQUESTS + "): try again");
         }
         reader.read(query)
                 .onSuccess(result -> send(context, encode(query, result)))
