@@ -54,8 +54,7 @@ public final class DiagnosticsRoutes {
     /** One page is created at a time, since a thread dump stops all threads. */
     private void send(RoutingContext context, Callable<String> page) {
         if (!running.compareAndSet(false, true)) {
-            Problem.unavailable("another request for diagnostics is running: try again")
-                    .send(context);
+            Problem.send(context, 503, "another request for diagnostics is running: try again");
             return;
         }
         requireRoot(Caller.ofHttp(context.request()))

@@ -22,7 +22,6 @@ public final class HostHeaderFilter implements Handler<RoutingContext> {
     private final Set<String> names = new HashSet<>();
     private final boolean allowAll;
 
-
     /** Accepts these names and {@code localhost}; {@code *} stands for any. */
     public HostHeaderFilter(List<String> allowed) {
         allowAll = allowed.contains("*");
@@ -40,8 +39,10 @@ public final class HostHeaderFilter implements Handler<RoutingContext> {
             context.next();
             return;
         }
-        new Problem(421, "unknown host name: use an IP address of this agent, or add the name to --host-whitelist")
-                .send(context);
+        Problem.send(
+                context,
+                421,
+                "unknown host name: use an IP address of this agent, or add the name to --host-whitelist");
     }
 
     /** Returns the host of a Host header; empty if the header is invalid. */

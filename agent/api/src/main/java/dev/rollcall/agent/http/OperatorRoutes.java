@@ -45,10 +45,7 @@ public final class OperatorRoutes {
         router.route().handler(new HostHeaderFilter(parts.hostNames()));
         router.get("/v1/members").handler(new MemberList(parts.backend(), parts.probe())::respond);
         router.route("/v1/members").handler(AllowedMethods.refuse("GET", Problem::send));
-        router.errorHandler(
-                404,
-                context -> Problem.notFound("unknown path " + context.normalizedPath())
-                        .send(context));
+        router.errorHandler(404, context -> Problem.send(context, 404, "unknown path " + context.normalizedPath()));
     }
 
     /** Returns a handler with only the routes for health probes and metrics. */
@@ -83,8 +80,7 @@ public final class OperatorRoutes {
     }
 
     private static void malformedUrl(RoutingContext context) {
-        Problem.badRequest("the URL is malformed: % must be followed by two hexadecimal digits")
-                .send(context);
+        Problem.send(context, 400, "the URL is malformed: % must be followed by two hexadecimal digits");
     }
 
     /** Returns the versions. A client agent returns those of its upstream member, which may be any etcd release. */

@@ -16,21 +16,6 @@ public record Problem(int status, String detail) {
     /** Media type of all error responses. */
     public static final String MEDIA_TYPE = "application/problem+json";
 
-    /** 400: the request is invalid. */
-    public static Problem badRequest(String detail) {
-        return new Problem(400, detail);
-    }
-
-    /** 404: the resource does not exist. */
-    public static Problem notFound(String detail) {
-        return new Problem(404, detail);
-    }
-
-    /** 503: temporarily unavailable; the caller may retry. */
-    public static Problem unavailable(String detail) {
-        return new Problem(503, detail);
-    }
-
     /** Sends a problem; see {@link RequestFailures.ErrorResponse}. */
     public static void send(RoutingContext context, int status, String detail) {
         new Problem(status, detail).send(context);

@@ -27,9 +27,7 @@ public final class StartupHandler implements Handler<HttpServerRequest> {
             Router router = Router.router(vertx);
             OperatorRoutes.mountAlways(vertx, router, health, metrics);
             apis.accept(router);
-            router.route()
-                    .handler(context -> Problem.unavailable("this agent is starting: " + progress.get())
-                            .send(context));
+            router.route().handler(context -> Problem.send(context, 503, "this agent is starting: " + progress.get()));
             return router;
         });
     }

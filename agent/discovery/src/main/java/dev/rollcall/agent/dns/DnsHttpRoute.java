@@ -45,8 +45,8 @@ public final class DnsHttpRoute {
     private void get(RoutingContext context) {
         String message = context.request().getParam("dns");
         if (message == null || message.isEmpty()) {
-            Problem.badRequest("the parameter dns is missing: send a base64url DNS message as " + PATH + "?dns=..")
-                    .send(context);
+            Problem.send(
+                    context, 400, "the parameter dns is missing: send a base64url DNS message as " + PATH + "?dns=..");
         } else if (message.length() > DnsQuery.MAX_BYTES * BASE64_GROUP / BASE64_GROUP_BYTES + BASE64_GROUP) {
             tooLarge(context);
         } else {
@@ -78,7 +78,7 @@ public final class DnsHttpRoute {
     private void respond(RoutingContext context, @Nullable Buffer message) {
         DnsQuery query = message == null ? null : DnsQuery.read(Unpooled.wrappedBuffer(message.getBytes()));
         if (query == null || !query.isWellFormed()) {
-            Problem.badRequest("the message is not a valid DNS query").send(context);
+            Problem.send(context, 400, "the message is not a valid DNS query");
             return;
         }
         Context loop = context.vertx().getOrCreateContext();
@@ -104,11 +104,11 @@ public final class DnsHttpRoute {
     }
 
     private static void tooLarge(RoutingContext context) {
-        new Problem(413, "the query is larger than " + DnsQuery.MAX_BYTES + " bytes").send(context);
+        Problem.send(context, 413, "the query is larger than " + DnsQuery.MAX_BYTES + " bytes");
     }
 
     private static void unsupported(RoutingContext context) {
-        new Problem(415, "send a DNS message as " + MESSAGE).send(context);
+        Problem.send(context, 415, "send a DNS message as " + MESSAGE);
     }
 
     /**

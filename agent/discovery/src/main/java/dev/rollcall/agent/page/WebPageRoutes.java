@@ -64,7 +64,7 @@ public final class WebPageRoutes {
         String name = path.equals(PATH) ? "index.html" : path.substring(PATH.length());
         Matcher file = FILE.matcher(name);
         if (!file.matches()) {
-            Problem.notFound("unknown path " + path).send(context);
+            Problem.send(context, 404, "unknown path " + path);
             return;
         }
         String type = MEDIA_TYPES.getOrDefault(file.group(1), "");
@@ -72,7 +72,7 @@ public final class WebPageRoutes {
                 .executeBlocking(() -> read(name), false)
                 .onSuccess(content -> {
                     if (content == null) {
-                        Problem.notFound("unknown path " + path).send(context);
+                        Problem.send(context, 404, "unknown path " + path);
                     } else {
                         send(context, type, content);
                     }

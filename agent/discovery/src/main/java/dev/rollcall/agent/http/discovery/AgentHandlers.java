@@ -80,13 +80,14 @@ final class AgentHandlers {
 
     private static void sendError(RoutingContext context, Throwable cause) {
         if (cause instanceof UnknownServiceException unknown) {
-            Problem.notFound(String.valueOf(unknown.getMessage())).send(context);
+            Problem.send(context, 404, String.valueOf(unknown.getMessage()));
         } else if (cause instanceof DrainCancelledException) {
-            new Problem(409, "draining was cancelled by another request").send(context);
+            Problem.send(context, 409, "draining was cancelled by another request");
         } else if (cause instanceof TimeoutException) {
-            Problem.unavailable(
-                            "the store has not confirmed the change yet; the agent retries until the store is available")
-                    .send(context);
+            Problem.send(
+                    context,
+                    503,
+                    "the store has not confirmed the change yet; the agent retries until the store is available");
         } else {
             context.fail(cause);
         }

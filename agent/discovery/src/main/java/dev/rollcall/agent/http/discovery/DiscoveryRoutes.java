@@ -204,8 +204,7 @@ public final class DiscoveryRoutes {
         head(context);
         IncompleteLists.mark(context, incomplete);
         if (!responses.send(context, parts)) {
-            Problem.unavailable("too many concurrent instance lists (limit " + responses.max() + "): try again")
-                    .send(context);
+            Problem.send(context, 503, "too many concurrent instance lists (limit " + responses.max() + "): try again");
         }
     }
 
