@@ -30,7 +30,6 @@ import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.JsonObject;
-import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Iterator;
@@ -57,7 +56,6 @@ public final class DiscoveryRoutes {
     public static final int MAX_LISTS = 100;
 
     private static final long HEARTBEAT_MS = 15_000;
-    private static final String CONFIRM = "/v1/services/:name/confirm";
 
     /** Record types supported by {@code /resolve}. */
     private static final Set<DnsRecordType> TYPES = Set.of(
@@ -99,7 +97,7 @@ public final class DiscoveryRoutes {
                 new Limits((int) Math.min(maxStreams, MAX_STREAMS), MAX_LISTS, HEARTBEAT_MS));
     }
 
-    DiscoveryRoutes(Registry registry, Catalog catalog, DnsResolver dns, AgentView agent, Limits limits) {
+    public DiscoveryRoutes(Registry registry, Catalog catalog, DnsResolver dns, AgentView agent, Limits limits) {
         this.lookup = registry.table();
         this.losses = new LossConfirmationHandler(registry.table()::confirmLosses);
         this.catalog = catalog;
@@ -127,29 +125,23 @@ public final class DiscoveryRoutes {
 
     /** Mounts all routes. */
     public void mountOn(Router router) {
-        get(router, "/v1/services").handler(this::services);
-        get(router, "/v1/services/:name").handler(this::service);
-        get(router, "/v1/instances").handler(this::instances);
-        get(router, "/v1/prometheus/targets").handler(this::prometheusTargets);
-        get(router, "/v1/agent").handler(agent::show);
-        get(router, "/resolve").handler(this::resolve);
-        post(router, "/v1/agent/drain").handler(context -> withBody(context, body -> agent.drain(context, body)));
-        post(router, CONFIRM).handler(losses::confirm);
-        for (String path : new String[] {
-            "/v1/services", "/v1/services/:name", "/v1/instances", "/v1/prometheus/targets", "/v1/agent", "/resolve"
-        }) {
-            router.route(path).handler(AllowedMethods.refuse("GET, HEAD", Problem::send));
-        }
-        for (String path : new String[] {"/v1/agent/drain", CONFIRM}) {
-            router.route(path).handler(AllowedMethods.refuse("POST", Problem::send));
-        }
+        get(router, "/v1/services", this::services);
+        get(router, "/v1/services/:name", this::service);
+        get(router, "/v1/instances", this::instances);
+        get(router, "/v1/prometheus/targets", this::prometheusTargets);
+        get(router, "/v1/agent", agent::show);
+        get(router, "/resolve", this::resolve);
+        post(router, "/v1/agent/drain", context -> withBody(context, body -> agent.drain(context, body)));
+        post(router, "/v1/services/:name/confirm", losses::confirm);
     }
 
-    /** Returns a route for requests that change something. */
-    private static Route post(Router router, String path) {
-        return router.route(HttpMethod.POST, path)
+    /** Mounts a route for requests that change something. */
+    private static void post(Router router, String path, Handler<RoutingContext> handler) {
+        router.post(path)
                 .failureHandler(DiscoveryRoutes::fail)
-                .handler(new CrossOriginFilter(Problem::send));
+                .handler(new CrossOriginFilter(Problem::send))
+                .handler(handler);
+        router.route(path).handler(AllowedMethods.refuse("POST", Problem::send));
     }
 
     private void withBody(RoutingContext context, Handler<Buffer> handler) {
@@ -160,8 +152,12 @@ public final class DiscoveryRoutes {
                 .onFailure(context::fail);
     }
 
-    static Route get(Router router, String path) {
-        return router.route(HttpMethod.GET, path).method(HttpMethod.HEAD).failureHandler(DiscoveryRoutes::fail);
+    static void get(Router router, String path, Handler<RoutingContext> handler) {
+        router.get(path)
+                .method(HttpMethod.HEAD)
+                .failureHandler(DiscoveryRoutes::fail)
+                .handler(handler);
+        router.route(path).handler(AllowedMethods.refuse("GET, HEAD", Problem::send));
     }
 
     private void services(RoutingContext context) {
@@ -278,7 +274,8 @@ public final class DiscoveryRoutes {
         }
         if (streams.incrementAndGet() > limits.streams()) {
             streams.decrementAndGet();
-            throw new RejectedException(503, "too many event streams (limit " + limits.streams() + "): use another agent");
+            throw new RejectedException(
+                    503, "too many event streams (limit " + limits.streams() + "): use another agent");
         }
         new EventStream<>(context, lookup, incomplete, encoder, limits.heartbeatMs(), streams::decrementAndGet)
                 .open(title, subscribe);
@@ -299,7 +296,7 @@ public final class DiscoveryRoutes {
         if (lookup.version() == null) {
             throw new Lookup.NotLoadedException();
         }
-        lookUp(name, type).onSuccess(answer -> respond(context, answer.toJson()));
+        lookUp(name, type).onSuccess(answer -> head(context).end(answer.toJson().encode()));
     }
 
     /** A name that looks complete but has no records may be a short one: {@code orders.}, or a service named rollcall. */
@@ -326,14 +323,9 @@ public final class DiscoveryRoutes {
         return null;
     }
 
-    private void respond(RoutingContext context, JsonObject body) {
-        head(context);
-        json(context, body);
-    }
-
-    private void head(RoutingContext context) {
+    private HttpServerResponse head(RoutingContext context) {
         // Lookups work without a quorum, even after a restart. The Age header shows how old the data is.
-        jsonHead(context).putHeader("Age", Long.toString(lookup.ageMs() / 1_000));
+        return jsonHead(context).putHeader("Age", Long.toString(lookup.ageMs() / 1_000));
     }
 
     static void json(RoutingContext context, JsonObject body) {

@@ -1,8 +1,6 @@
 package dev.rollcall.agent.http.discovery;
 
-import dev.rollcall.agent.http.AllowedMethods;
 import dev.rollcall.agent.http.PartStream;
-import dev.rollcall.agent.http.Problem;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.registry.history.HistoryEvent;
@@ -43,10 +41,8 @@ public final class HistoryRoutes {
 
     /** Mounts all routes. */
     public void mountOn(Router router) {
-        for (String path : new String[] {"/v1/services/:name/history", "/v1/history"}) {
-            DiscoveryRoutes.get(router, path).handler(this::history);
-            router.route(path).handler(AllowedMethods.refuse("GET, HEAD", Problem::send));
-        }
+        DiscoveryRoutes.get(router, "/v1/services/:name/history", this::history);
+        DiscoveryRoutes.get(router, "/v1/history", this::history);
     }
 
     private void history(RoutingContext context) {
@@ -58,7 +54,8 @@ public final class HistoryRoutes {
         }
         if (requests.incrementAndGet() > MAX_REQUESTS) {
             requests.decrementAndGet();
-            throw new RejectedException(503, "too many concurrent requests for the history (limit " + MAX_REQUESTS + "): try again");
+            throw new RejectedException(
+                    503, "too many concurrent requests for the history (limit " + MAX_REQUESTS + "): try again");
         }
         reader.read(query)
                 .onSuccess(result -> send(context, encode(query, result)))

@@ -79,14 +79,15 @@ public final class KvRoutes {
         this.node = node;
         this.datacenter = datacenter;
         this.memory = new BodyMemory(valueBytes);
-        EtcdClient client = new EtcdClient(vertx, anonymous);
         this.agentSessions = new AgentSessions(vertx, new EtcdClient(vertx, agent), table, catalog, node);
         this.blockingQueries = blockingQueries;
         this.watches = new RangeWatches(vertx);
-        this.withoutToken = handlers(anonymous, client, new Sessions(client, node, agentSessions, false));
+        this.withoutToken = handlers(anonymous, false);
     }
 
-    private Handlers handlers(Backend backend, EtcdClient client, Sessions sessions) {
+    private Handlers handlers(Backend backend, boolean hasToken) {
+        EtcdClient client = new EtcdClient(vertx, backend);
+        Sessions sessions = new Sessions(client, node, agentSessions, hasToken);
         QueryRunner queries = new QueryRunner(
                 blockingQueries, watches, backend, () -> table.isOutdated() ? Math.max(1, table.ageMs()) : 0);
         return new Handlers(
@@ -96,12 +97,7 @@ public final class KvRoutes {
 
     private Handlers handlers(RoutingContext context) {
         String token = Caller.ofConsul(context.request()).token();
-        if (token == null) {
-            return withoutToken;
-        }
-        Backend backend = new TokenBackend(clients, token);
-        EtcdClient client = new EtcdClient(vertx, backend);
-        return handlers(backend, client, new Sessions(client, node, agentSessions, true));
+        return token == null ? withoutToken : handlers(new TokenBackend(clients, token), true);
     }
 
     /** Returns the memory of values in incomplete requests and unsent responses. */
@@ -120,30 +116,18 @@ public final class KvRoutes {
         mount(router, "/v1/kv/*", HttpMethod.PUT, (to, context) -> to.keys().put(context));
         mount(router, "/v1/kv/*", HttpMethod.DELETE, (to, context) -> to.keys().delete(context));
         refuseOtherMethods(router, "/v1/kv/*", HttpMethod.GET, HttpMethod.PUT, HttpMethod.DELETE);
-        mountSession(
-                router, "create", HttpMethod.PUT, (to, context) -> to.sessions().create(context));
-        mountSession(
-                router,
-                "renew/*",
-                HttpMethod.PUT,
-                (to, context) -> to.sessions().renew(context));
-        mountSession(
-                router,
-                "destroy/*",
-                HttpMethod.PUT,
-                (to, context) -> to.sessions().destroy(context));
-        mountSession(
-                router, "info/*", HttpMethod.GET, (to, context) -> to.sessions().info(context));
-        mountSession(
-                router, "node/*", HttpMethod.GET, (to, context) -> to.sessions().ofNode(context));
-        mountSession(
-                router, "list", HttpMethod.GET, (to, context) -> to.sessions().list(context));
+        mountSession(router, "create", HttpMethod.PUT, SessionHandlers::create);
+        mountSession(router, "renew/*", HttpMethod.PUT, SessionHandlers::renew);
+        mountSession(router, "destroy/*", HttpMethod.PUT, SessionHandlers::destroy);
+        mountSession(router, "info/*", HttpMethod.GET, SessionHandlers::info);
+        mountSession(router, "node/*", HttpMethod.GET, SessionHandlers::ofNode);
+        mountSession(router, "list", HttpMethod.GET, SessionHandlers::list);
     }
 
     private void mountSession(
-            Router router, String name, HttpMethod method, BiConsumer<Handlers, RoutingContext> handler) {
+            Router router, String name, HttpMethod method, BiConsumer<SessionHandlers, RoutingContext> handler) {
         String path = "/v1/session/" + name;
-        mount(router, path, method, handler);
+        mount(router, path, method, (to, context) -> handler.accept(to.sessions(), context));
         refuseOtherMethods(router, path, method);
     }
 
