@@ -20,20 +20,19 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The entries of all keys with a prefix, as in Consul's responses. */
-public final class EntryList implements ListSource {
+public final class EntryList extends ListSource {
     private final EtcdClient client;
-    private final RangePages values;
     private final boolean stale;
 
     public EntryList(EtcdClient client, ByteString prefix, boolean stale) {
+        super(new RangePages(client, KeyRange.prefix(StoreKeys.value(prefix)), false, stale));
         this.client = client;
-        this.values = new RangePages(client, KeyRange.prefix(StoreKeys.value(prefix)), false, stale);
         this.stale = stale;
     }
 
     @Override
     public Future<List<?>> next() {
-        return values.next().compose(page -> page.isEmpty() ? Future.succeededFuture(List.of()) : withDetails(page));
+        return pages.next().compose(page -> page.isEmpty() ? Future.succeededFuture(List.of()) : withDetails(page));
     }
 
     /** Adds the flags and locks of a page, read at the same revision. */
@@ -62,7 +61,7 @@ public final class EntryList implements ListSource {
                 .setRequestRange(RangeRequest.newBuilder()
                         .setKey(first)
                         .setRangeEnd(KeyRange.after(last))
-                        .setRevision(values.revision())
+                        .setRevision(pages.revision())
                         .setSerializable(stale))
                 .build();
     }
@@ -92,15 +91,5 @@ public final class EntryList implements ListSource {
             entry.put("Session", lock.getValue().toStringUtf8());
         }
         return entry.put("CreateIndex", value.getCreateRevision()).put("ModifyIndex", value.getModRevision());
-    }
-
-    @Override
-    public boolean isDone() {
-        return values.isDone();
-    }
-
-    @Override
-    public long revision() {
-        return values.revision();
     }
 }

@@ -10,22 +10,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The names of all keys with a prefix. With a separator, keys that contain it after the prefix are combined to folders. */
-public final class KeyList implements ListSource {
-    private final RangePages keys;
+public final class KeyList extends ListSource {
     private final int prefixLength;
     private final ByteString separator;
     private ByteString folder = ByteString.EMPTY;
 
     /** @param separator end of a folder name; empty to list all keys */
     public KeyList(EtcdClient client, ByteString prefix, ByteString separator, boolean stale) {
-        this.keys = new RangePages(client, KeyRange.prefix(StoreKeys.value(prefix)), true, stale);
+        super(new RangePages(client, KeyRange.prefix(StoreKeys.value(prefix)), true, stale));
         this.prefixLength = prefix.size();
         this.separator = separator;
     }
 
     @Override
     public Future<List<?>> next() {
-        return keys.next().map(page -> {
+        return pages.next().map(page -> {
             List<String> names = new ArrayList<>();
             for (KeyValue pair : page) {
                 ByteString key = StoreKeys.strip(StoreKeys.VALUES, pair.getKey());
@@ -36,9 +35,9 @@ public final class KeyList implements ListSource {
                 folder = at < 0 ? ByteString.EMPTY : key.substring(0, at + separator.size());
                 names.add((at < 0 ? key : folder).toStringUtf8());
             }
-            if (!keys.isDone() && !folder.isEmpty()) {
+            if (!pages.isDone() && !folder.isEmpty()) {
                 // A folder can have any number of keys.
-                keys.skipTo(KeyRange.prefix(StoreKeys.value(folder)).end());
+                pages.skipTo(KeyRange.prefix(StoreKeys.value(folder)).end());
             }
             return names;
         });
@@ -51,15 +50,5 @@ public final class KeyList implements ListSource {
             }
         }
         return -1;
-    }
-
-    @Override
-    public boolean isDone() {
-        return keys.isDone();
-    }
-
-    @Override
-    public long revision() {
-        return keys.revision();
     }
 }

@@ -1,16 +1,27 @@
 package dev.rollcall.agent.consul;
 
+import dev.rollcall.agent.client.RangePages;
 import io.vertx.core.Future;
 import java.util.List;
 
 /** Provides the elements of a JSON list in parts. */
-public interface ListSource {
+public abstract class ListSource {
+    final RangePages pages;
+
+    ListSource(RangePages pages) {
+        this.pages = pages;
+    }
+
     /** Reads the next elements. A part can be empty although more follow. */
-    Future<List<?>> next();
+    public abstract Future<List<?>> next();
 
     /** Whether all elements have been read. */
-    boolean isDone();
+    public final boolean isDone() {
+        return pages.isDone();
+    }
 
     /** Revision of the store that the list shows; known after the first part. */
-    long revision();
+    public final long revision() {
+        return pages.revision();
+    }
 }

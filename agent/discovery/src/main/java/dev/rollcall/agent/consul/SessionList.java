@@ -9,34 +9,23 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** All sessions, or those of one node. */
-public final class SessionList implements ListSource {
-    private final RangePages records;
+public final class SessionList extends ListSource {
     private final @Nullable String node;
 
     /** @param node name of a node; null for all */
     public SessionList(EtcdClient client, @Nullable String node, boolean stale) {
-        this.records = new RangePages(client, KeyRange.prefix(StoreKeys.SESSIONS), false, stale);
+        super(new RangePages(client, KeyRange.prefix(StoreKeys.SESSIONS), false, stale));
         this.node = node;
     }
 
     @Override
     public Future<List<?>> next() {
-        return records.next()
+        return pages.next()
                 .map(page -> page.stream()
                         .map(Session::decode)
                         .filter(Objects::nonNull)
                         .filter(session -> node == null || session.isOf(node))
                         .map(Session::toJson)
                         .toList());
-    }
-
-    @Override
-    public boolean isDone() {
-        return records.isDone();
-    }
-
-    @Override
-    public long revision() {
-        return records.revision();
     }
 }

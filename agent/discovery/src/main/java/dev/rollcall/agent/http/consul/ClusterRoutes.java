@@ -42,7 +42,7 @@ final class ClusterRoutes {
     void leader(RoutingContext context) {
         CommonParameters.requireDatacenter(context, agent.datacenter());
         members(context, members -> {
-            for (JsonObject member : objects(members)) {
+            for (JsonObject member : members) {
                 if (Boolean.TRUE.equals(member.getBoolean("leader"))) {
                     ConsulResponse.json(context, peerAddress(member));
                     return;
@@ -56,7 +56,7 @@ final class ClusterRoutes {
         CommonParameters.requireDatacenter(context, agent.datacenter());
         members(context, members -> {
             JsonArray peers = new JsonArray();
-            for (JsonObject member : objects(members)) {
+            for (JsonObject member : members) {
                 if ("voter".equals(member.getString("role"))) {
                     peers.add(peerAddress(member));
                 }
@@ -74,7 +74,7 @@ final class ClusterRoutes {
                 members -> TableQueries.read(context, catalog.nodes(), nodes -> {
                     List<JsonObject> all = new ArrayList<>();
                     TreeSet<String> listed = new TreeSet<>();
-                    for (JsonObject member : objects(members)) {
+                    for (JsonObject member : members) {
                         String name = member.getString("name");
                         if (listed.add(name)) {
                             all.add(member(name, peerHost(member), "consul"));
@@ -136,13 +136,15 @@ final class ClusterRoutes {
                 .put("DelegateCur", 4);
     }
 
-    private void members(RoutingContext context, Consumer<JsonArray> respond) {
+    private void members(RoutingContext context, Consumer<List<JsonObject>> respond) {
         // A cached future completes on the event loop of an earlier request.
         Context eventLoop = context.vertx().getOrCreateContext();
         members()
                 .onComplete(members -> eventLoop.runOnContext(ignored -> {
                     if (members.succeeded()) {
-                        respond.accept(members.result());
+                        respond.accept(members.result().stream()
+                                .map(JsonObject.class::cast)
+                                .toList());
                     } else if (StoreErrors.isDenied(members.cause())) {
                         context.fail(members.cause());
                     } else {
@@ -163,14 +165,6 @@ final class ClusterRoutes {
             cachedAtNanos = System.nanoTime();
         }
         return current;
-    }
-
-    private static List<JsonObject> objects(JsonArray array) {
-        List<JsonObject> objects = new ArrayList<>(array.size());
-        for (int i = 0; i < array.size(); i++) {
-            objects.add(array.getJsonObject(i));
-        }
-        return objects;
     }
 
     private static String peerHost(JsonObject member) {

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.agent.http.ListResponses;
+import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.TableQueries.Elements;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.registry.dns.DerivedLabel;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -101,32 +103,27 @@ final class ServiceRoutes {
 
     void service(RoutingContext context) {
         String id = context.pathParam("id");
-        local(
-                context,
-                all -> all.stream()
-                        .filter(service -> service.entry().id().equals(id))
-                        .findFirst()
-                        .ifPresentOrElse(
-                                service -> ConsulResponse.json(context, agentService(service)),
-                                () -> ConsulResponse.error(context, 404, "unknown service ID: " + id)));
+        local(context, all -> {
+            Local service = find(all, id).orElseThrow(() -> new RejectedException(404, "unknown service ID: " + id));
+            ConsulResponse.json(context, agentService(service));
+        });
     }
 
     void healthById(RoutingContext context) {
         String id = context.pathParam("id");
-        local(
-                context,
-                all -> all.stream()
-                        .filter(service -> service.entry().id().equals(id))
-                        .findFirst()
-                        .ifPresentOrElse(
-                                service -> sendHealth(context, service.status(), "", List.of(service), ""),
-                                () -> notFound(
-                                        context,
-                                        "ServiceId " + id + " not found",
-                                        new JsonObject()
-                                                .put("AggregatedStatus", Check.CRITICAL)
-                                                .putNull("Service")
-                                                .putNull("Checks"))));
+        local(context, all -> {
+            Local service = find(all, id).orElse(null);
+            if (service == null) {
+                JsonObject body = JsonObject.of("AggregatedStatus", Check.CRITICAL, "Service", null, "Checks", null);
+                notFound(context, "ServiceId " + id + " not found", body);
+            } else {
+                sendHealth(context, service.status(), "", List.of(service), "");
+            }
+        });
+    }
+
+    private static Optional<Local> find(List<Local> all, String id) {
+        return all.stream().filter(service -> service.entry().id().equals(id)).findFirst();
     }
 
     /** The worst status of all instances of a service on this agent. */
@@ -164,14 +161,12 @@ final class ServiceRoutes {
     }
 
     private void sendHealth(RoutingContext context, String status, String begin, List<Local> found, String end) {
-        int code = HEALTH_STATUS.getOrDefault(status, 503);
+        context.response().setStatusCode(HEALTH_STATUS.getOrDefault(status, 503));
         if (wantsText(context)) {
             context.response()
-                    .setStatusCode(code)
                     .putHeader(HttpHeaders.CONTENT_TYPE, "text/plain; charset=utf-8")
                     .end(status);
         } else {
-            context.response().setStatusCode(code);
             queries.send(
                     context,
                     new ListResponses.Format<Local>(
@@ -204,14 +199,10 @@ final class ServiceRoutes {
     }
 
     private void local(RoutingContext context, Consumer<List<Local>> respond) {
-        services.list()
-                .map(all -> all.stream()
-                        .map(service -> Local.of(service, agent.datacenter()))
-                        .toList())
-                .map(all -> {
-                    respond.accept(all);
-                    return all;
-                })
-                .onFailure(context::fail);
+        Function<LocalService, Local> local = service -> Local.of(service, agent.datacenter());
+        TableQueries.read(
+                context,
+                services.list(),
+                all -> respond.accept(all.stream().map(local).toList()));
     }
 }

@@ -90,14 +90,10 @@ final class KeyHandlers {
         }
     }
 
-    private static Future<Void> notFound(RoutingContext context) {
-        return context.response().setStatusCode(404).end();
-    }
-
     private Future<Void> entry(RoutingContext context, KeyState state, PartStream stream) {
         KeyValue value = state.value();
         if (value == null) {
-            return notFound(context);
+            return context.response().setStatusCode(404).end();
         }
         if (context.request().params().contains("raw")) {
             // A browser must neither guess the type of a value nor run it as a script of this origin.
