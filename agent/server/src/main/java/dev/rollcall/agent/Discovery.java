@@ -113,8 +113,7 @@ final class Discovery {
                 new AgentView(
                         config.identity().agentId(),
                         config.identity().role().name().toLowerCase(Locale.ROOT),
-                        role::upstream),
-                maxWaiting);
+                        role::upstream), DiscoveryRoutes.Limits.of(maxWaiting));
         HistoryRoutes historyRoutes = new HistoryRoutes(history.reader());
         ConsulRoutes consul = new ConsulRoutes(
                 registry,

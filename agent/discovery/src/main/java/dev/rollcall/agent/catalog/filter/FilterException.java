@@ -19,9 +19,4 @@ public final class FilterException extends RuntimeException {
         int before = Math.min(position - 1, filter.length());
         return new FilterException(filter.codePointCount(0, before) + 1, problem);
     }
-
-    /** Returns the position of the first invalid character, counted from 1. */
-    public int position() {
-        return position;
-    }
 }

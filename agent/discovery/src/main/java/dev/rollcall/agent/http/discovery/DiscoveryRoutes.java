@@ -85,17 +85,13 @@ public final class DiscoveryRoutes {
     private final EventEncoder<ServiceView> instanceEvents = serviceEvents(true);
 
     /** @param heartbeatMs interval between heartbeats on an event stream */
-    record Limits(int streams, int lists, long heartbeatMs) {}
-
-    /** @param maxStreams limit of event streams that the client connections allow */
-    public DiscoveryRoutes(Registry registry, Catalog catalog, DnsResolver dns, AgentView agent, long maxStreams) {
-        this(
-                registry,
-                catalog,
-                dns,
-                agent,
-                new Limits((int) Math.min(maxStreams, MAX_STREAMS), MAX_LISTS, HEARTBEAT_MS));
+    public record Limits(int streams, int lists, long heartbeatMs) {
+        /** @param maxStreams limit of event streams that the client connections allow */
+        public static Limits of(long maxStreams) {
+            return new Limits((int) Math.min(maxStreams, MAX_STREAMS), MAX_LISTS, HEARTBEAT_MS);
+        }
     }
+
 
     public DiscoveryRoutes(Registry registry, Catalog catalog, DnsResolver dns, AgentView agent, Limits limits) {
         this.lookup = registry.table();

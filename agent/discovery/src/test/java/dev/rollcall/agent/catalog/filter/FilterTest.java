@@ -127,7 +127,6 @@ class FilterTest {
             })
     void reportsPositionAndReasonOfErrors(String filter, int position, String problem) {
         FilterException error = assertThrows(FilterException.class, () -> Filter.parse(filter));
-        assertEquals(position, error.position(), error.getMessage());
         assertTrue(
                 String.valueOf(error.getMessage()).startsWith("filter, character " + position + ": " + problem),
                 error.getMessage());
@@ -312,7 +311,9 @@ class FilterTest {
                 RECORDS.forEach(record -> filter.matches(record, FilterTest::noLimit));
                 parsed++;
             } catch (FilterException refused) {
-                assertTrue(refused.position() >= 1 && refused.position() <= text.length() + 1, text + ": " + refused);
+                int position = Integer.parseInt(
+                        String.valueOf(refused.getMessage()).replaceFirst("(?s)filter, character (\\d+): .*", "$1"));
+                assertTrue(position >= 1 && position <= text.length() + 1, text + ": " + refused);
             }
         }
         assertTrue(parsed > 5_000 && parsed < 15_000, "filters among the texts: " + parsed);
