@@ -72,26 +72,20 @@ final class Discovery {
         this.config = config;
         this.dns = dns;
         this.ownAddresses.addAll(ownAddresses);
+        String agentId = config.identity().agentId();
+        String datacenter = config.discovery().datacenter();
+        boolean mayHoldStore = config.identity().role() != ConfiguredRole.CLIENT;
+        HeapShares heap = HeapShares.ofThisProcess();
         Backend own = role.backendAs(config.auth().agent());
         Backend ofQueries = role.backendAs(config.auth().reader());
         EtcdClient queries = new EtcdClient(vertx, ofQueries);
         KeyValue store = new EtcdKeyValue(new EtcdClient(vertx, own), role::dataAgeMs);
         KeyValue lookups = config.auth().reader() == null ? store : new EtcdKeyValue(queries, role::dataAgeMs);
         this.registry = registry(vertx, config, store, lookups);
-        registry.table()
-                .withMaxBytes(
-                        HeapShares.ofThisProcess().tableBytes(config.identity().role() != ConfiguredRole.CLIENT));
+        registry.table().withMaxBytes(heap.tableBytes(mayHoldStore));
         this.catalog = new Catalog(
-                vertx,
-                registry.table(),
-                config.discovery().catalog(),
-                HeapShares.ofThisProcess().catalogBytes() / Catalog.INSTANCE_BYTES);
-        this.history = new History(
-                vertx,
-                store,
-                config.identity().agentId(),
-                config.identity().role() != ConfiguredRole.CLIENT,
-                registry.table());
+                vertx, registry.table(), config.discovery().catalog(), heap.catalogBytes() / Catalog.INSTANCE_BYTES);
+        this.history = new History(vertx, store, agentId, mayHoldStore, registry.table());
         // Blocking queries and event streams leave an eighth of the connections to other requests.
         long maxWaiting = maxConnections - maxConnections / 8;
         BlockingQueries blockingQueries = new BlockingQueries((int) Math.min(BlockingQueries.MAX, maxWaiting));
@@ -102,28 +96,22 @@ final class Discovery {
                 ofQueries,
                 registry.table(),
                 catalog,
-                config.identity().agentId(),
-                config.discovery().datacenter(),
+                agentId,
+                datacenter,
                 blockingQueries,
-                HeapShares.ofThisProcess().consulValueBytes());
+                heap.consulValueBytes());
         DiscoveryRoutes lists = new DiscoveryRoutes(
                 registry,
                 catalog,
-                dns.serve(registry.table(), catalog.names(), config.discovery().datacenter()),
-                new AgentView(
-                        config.identity().agentId(),
-                        config.identity().role().name().toLowerCase(Locale.ROOT),
-                        role::upstream), DiscoveryRoutes.Limits.of(maxWaiting));
+                dns.serve(registry.table(), catalog.names(), datacenter),
+                new AgentView(agentId, config.identity().role().name().toLowerCase(Locale.ROOT), role::upstream),
+                DiscoveryRoutes.Limits.of(maxWaiting));
         HistoryRoutes historyRoutes = new HistoryRoutes(history.reader());
         ConsulRoutes consul = new ConsulRoutes(
                 registry,
                 catalog,
                 new AgentInfo(
-                        config.identity().agentId(),
-                        config.discovery().datacenter(),
-                        role::holdsStore,
-                        () -> hostAddress,
-                        new MemberList(own, probes)::get),
+                        agentId, datacenter, role::holdsStore, () -> hostAddress, new MemberList(own, probes)::get),
                 blockingQueries);
         this.routes = List.of(
                 lists::mountOn, historyRoutes::mountOn, consul::mountOn, consulKeys::mountOn, dns.httpRoute()::mountOn);
