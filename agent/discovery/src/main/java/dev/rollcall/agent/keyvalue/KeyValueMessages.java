@@ -56,9 +56,7 @@ final class KeyValueMessages {
     static KeyValue.TxnResult result(TxnResponse response) {
         List<KeyValue.Pair> found = new ArrayList<>();
         for (ResponseOp op : response.getResponsesList()) {
-            for (dev.rollcall.storage.api.KeyValue kv : op.getResponseRange().getKvsList()) {
-                found.add(pair(kv));
-            }
+            found.addAll(pairs(op.getResponseRange().getKvsList()));
         }
         return new KeyValue.TxnResult(
                 response.getSucceeded(), response.getHeader().getRevision(), List.copyOf(found));

@@ -114,13 +114,16 @@ final class CatalogRoutes {
 
     /** Instances of one service in any status. */
     void service(RoutingContext context) {
-        String name = DerivedLabel.of(context.pathParam("name"));
         Predicate<ServiceEntry> selected = tags(context).and(nodeMeta(context));
         queries.list(
                 context,
-                Topic.service(lookup, name),
+                serviceTopic(context),
                 CATALOG,
                 found -> nearFirst(context, found.view()).filter(selected));
+    }
+
+    private Topic<Lookup.Found> serviceTopic(RoutingContext context) {
+        return Topic.service(lookup, DerivedLabel.of(context.pathParam("name")));
     }
 
     void nodes(RoutingContext context) {
@@ -181,12 +184,11 @@ final class CatalogRoutes {
 
     /** Instances of one service with their health checks. */
     void health(RoutingContext context) {
-        String name = DerivedLabel.of(context.pathParam("name"));
         boolean onlyPassing = Parameters.flag(context, "passing");
         Predicate<ServiceEntry> selected = tags(context).and(nodeMeta(context));
         queries.list(
                 context,
-                Topic.service(lookup, name),
+                serviceTopic(context),
                 HEALTH,
                 found -> nearFirst(context, found.view())
                         .filter(selected)
@@ -195,11 +197,10 @@ final class CatalogRoutes {
     }
 
     void checksOfService(RoutingContext context) {
-        String name = DerivedLabel.of(context.pathParam("name"));
         Predicate<ServiceEntry> selected = nodeMeta(context);
         queries.list(
                 context,
-                Topic.service(lookup, name),
+                serviceTopic(context),
                 CHECKS,
                 found -> entries(found.view()).filter(selected).flatMap(entry -> entry.checks().stream()));
     }

@@ -227,13 +227,6 @@ final class JsonBody {
 
     private <T> T get(String name, Class<T> type, String expected, T defaultValue) {
         Object value = read(name);
-        if (value instanceof Map<?, ?> map) {
-            Map<String, Object> copy = new LinkedHashMap<>();
-            map.forEach((key, inner) -> copy.put(String.valueOf(key), inner));
-            value = new JsonObject(copy);
-        } else if (value instanceof List<?> list) {
-            value = new JsonArray(list);
-        }
         if (value == null) {
             return defaultValue;
         }

@@ -92,7 +92,6 @@ public final class DiscoveryRoutes {
         }
     }
 
-
     public DiscoveryRoutes(Registry registry, Catalog catalog, DnsResolver dns, AgentView agent, Limits limits) {
         this.lookup = registry.table();
         this.losses = new LossConfirmationHandler(registry.table()::confirmLosses);
