@@ -50,7 +50,11 @@ class EndpointTableTest {
 
     @Test
     void listsAgainWhenInstancesThatWereLeftOutFit() {
-        table.withMaxBytes(2 * Records.instance("orders", "a", Status.PASSING).heapBytes());
+        TableSpace two = new TableSpace();
+        for (String id : List.of("a", "b")) {
+            two.add(Records.instance("orders", id, Status.PASSING), Long.MAX_VALUE, displaced -> {});
+        }
+        table.withMaxBytes(two.bytes());
         startWith("a", "b");
         Records.put(store, "orders", "c");
         Await.until("c is left out", () -> table.snapshot().isIncomplete("orders"));
