@@ -68,8 +68,7 @@ public final class EndpointTable implements Lookup {
      * @param hosts resolves the host names of suspects
      */
     public static EndpointTable withProtection(Vertx vertx, KeyValue store, HostLookup hosts) {
-        return new EndpointTable(
-                new EventLoopExecutor(vertx), store, loop -> new Probes(loop, hosts), SuspectProbes.INTERVAL_MS);
+        return withProtection(new EventLoopExecutor(vertx), store, loop -> new Probes(loop, hosts));
     }
 
     /** Creates a protected table with the given loop and probes, for example those of a simulation. */
@@ -98,18 +97,12 @@ public final class EndpointTable implements Lookup {
             @Override
             public void replaced(Set<String> changed, boolean notifyAll) {
                 ready.tryComplete();
-                topics.changed(notifyAll ? union(changed, topics.names()) : changed, true);
-                followLosses();
-                omissions.changed();
-                completeWaiters();
+                tableChanged(notifyAll ? union(changed, topics.names()) : changed, true);
             }
 
             @Override
             public void changed(long revision, List<Change> changes) {
-                topics.changed(model.apply(revision, changes), false);
-                followLosses();
-                omissions.changed();
-                completeWaiters();
+                tableChanged(model.apply(revision, changes), false);
             }
         });
         this.omissions = new OmissionWatch(loop, model, feed::relist);
@@ -352,7 +345,10 @@ public final class EndpointTable implements Lookup {
         return all;
     }
 
-    private void completeWaiters() {
+    private void tableChanged(Set<String> services, boolean reset) {
+        topics.changed(services, reset);
+        followLosses();
+        omissions.changed();
         long revision = snapshot().revision();
         waiters.removeIf(waiter -> {
             boolean reached = waiter.revision() <= revision;

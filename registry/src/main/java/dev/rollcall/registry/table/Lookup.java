@@ -32,7 +32,12 @@ public interface Lookup {
     /** Completes when a quorum of the store has responded. {@link #isOutdated} notices its loss only after seconds. */
     Future<Void> confirm();
 
-    /** The position of a list in the history of the store; see the methods of these names in {@link TableSnapshot}. */
+    /**
+     * The position of a list in the history of the store; see {@link TableSnapshot#revision} and {@link TableSnapshot#index}.
+     *
+     * @param generation how often the store has had another history, for example after a restore. Only indexes of one
+     *     generation compare
+     */
     record Version(long generation, long revision, long index) {}
 
     /** A list of instances. */

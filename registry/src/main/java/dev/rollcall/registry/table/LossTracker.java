@@ -14,7 +14,6 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Reports changes of records to {@link MassLossProtection} and adds the suspects to the lists of stored instances.
@@ -59,13 +58,6 @@ final class LossTracker {
         if (expires && mayKeep && last.isEndpoint()) {
             protection.lost(last, clockMs.getAsLong());
             undecided.add(last.service());
-        }
-    }
-
-    /** The record of an instance is replaced or deleted; precedes {@link #written} and {@link #deleted}. */
-    void changing(@Nullable Instance before) {
-        if (before != null) {
-            protection.unregistered(before);
         }
     }
 

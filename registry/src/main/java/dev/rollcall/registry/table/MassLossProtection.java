@@ -114,7 +114,8 @@ final class MassLossProtection {
         if (lost.byId.putIfAbsent(instance.id(), loss) == null) {
             losses++;
             bytes += loss.bytes;
-            Set<Loss> neighbours = lossesByAddress.computeIfAbsent(address(instance), ignored -> new LinkedHashSet<>());
+            Set<Loss> neighbours =
+                    lossesByAddress.computeIfAbsent(instance.hostPort(), ignored -> new LinkedHashSet<>());
             Collection<Instance> remaining = stored.at(instance);
             neighbours.forEach(other -> loss.noteSharing(other.instance));
             remaining.forEach(loss::noteSharing);
@@ -149,7 +150,7 @@ final class MassLossProtection {
         }
     }
 
-    /** The record of an instance was replaced or deleted. */
+    /** The record of an instance was replaced or deleted; precedes {@link #registered} and {@link #lost}. */
     void unregistered(Instance instance) {
         stored.remove(instance);
     }
@@ -167,7 +168,7 @@ final class MassLossProtection {
         if (services.isEmpty()) {
             return;
         }
-        for (Loss other : List.copyOf(lossesByAddress.getOrDefault(address(instance), Set.of()))) {
+        for (Loss other : List.copyOf(lossesByAddress.getOrDefault(instance.hostPort(), Set.of()))) {
             if (other.isDisplacedBy(instance)) {
                 displace(other, nowMs);
             } else {
@@ -273,7 +274,7 @@ final class MassLossProtection {
 
     /** Takes a loss out of the lists, or prevents that it gets there. */
     private void withdraw(Loss loss, boolean returned) {
-        lossesByAddress.computeIfPresent(address(loss.instance), (address, sharing) -> {
+        lossesByAddress.computeIfPresent(loss.instance.hostPort(), (address, sharing) -> {
             sharing.remove(loss);
             return sharing.isEmpty() ? null : sharing;
         });
@@ -283,10 +284,6 @@ final class MassLossProtection {
             changed.add(loss.instance.service());
             lost.suspectRemoved(returned);
         }
-    }
-
-    private static String address(Instance instance) {
-        return instance.hostPort();
     }
 
     private static Instance suspect(Instance instance) {

@@ -39,11 +39,6 @@ public record ServiceView(String name, long index, List<Instance> instances, Lis
                 suspects);
     }
 
-    /** Returns an estimate of the memory of the instances. Reads all their texts. */
-    public long heapBytes() {
-        return instances.stream().mapToLong(Instance::heapBytes).sum();
-    }
-
     /** Whether instances are listed that have lost their registration; see {@link Status#SUSPECT}. */
     public boolean isProtected() {
         return suspects > 0;

@@ -3,7 +3,6 @@ package dev.rollcall.registry.table;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue.Change;
-import dev.rollcall.registry.port.KeyValue.Listing;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.table.RecordReader.InstanceName;
 import java.util.ArrayList;
@@ -113,7 +112,7 @@ final class TableModel {
         return fits;
     }
 
-    /** Begins a list. The content stays as it is until {@link #replace(Load, long, boolean)}. */
+    /** Begins a list. The content stays as it is until {@link #replace}. */
     Load load() {
         return new Load();
     }
@@ -199,13 +198,6 @@ final class TableModel {
         List<Instance> stored = view == null ? List.of() : losses.stored(view);
         int at = Collections.binarySearch(stored, instance, Comparator.comparing(Instance::id));
         return at >= 0 && stored.get(at).equals(instance) ? stored.get(at) : null;
-    }
-
-    /** Replaces the content with a list that is in memory. */
-    Set<String> replace(Listing listing, boolean wasConfirmed) {
-        Load load = load();
-        listing.pairs().forEach(load::add);
-        return replace(load, listing.revision(), wasConfirmed);
     }
 
     /**
@@ -306,8 +298,8 @@ final class TableModel {
         Pair pair = change.pair();
         SortedMap<String, Instance> instances = touched.computeIfAbsent(name.service(), this::storedInstances);
         Instance last = instances.remove(name.id());
-        losses.changing(last);
         if (last != null) {
+            protection.unregistered(last);
             space.remove(last);
         } else if (change.deleted() || pair.createRevision() != pair.modRevision()) {
             space.missingRecordEnded(name.service());
@@ -321,13 +313,13 @@ final class TableModel {
         losses.written(instance, pair.lease() != 0);
         boolean added = space.add(instance, storedLimit(), displaced -> {
             touched.computeIfAbsent(displaced.service(), this::storedInstances).remove(displaced.id());
-            losses.changing(displaced);
+            protection.unregistered(displaced);
             removed(displaced, false);
         });
         if (added) {
             instances.put(name.id(), instance);
         } else {
-            losses.changing(instance);
+            protection.unregistered(instance);
             removed(instance, false);
         }
     }

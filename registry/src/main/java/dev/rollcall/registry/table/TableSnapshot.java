@@ -38,11 +38,6 @@ public final class TableSnapshot {
         this.onProtectedLookup = onProtectedLookup;
     }
 
-    /** Returns how often the store has had another history, for example after a restore. Only indexes of one generation compare. */
-    public long generation() {
-        return version.generation();
-    }
-
     /** Returns the store revision of this snapshot. */
     public long revision() {
         return version.revision();
@@ -100,11 +95,6 @@ public final class TableSnapshot {
     /** Whether instances of a service may be missing. */
     public boolean isIncomplete(String service) {
         return omissions.concern(service);
-    }
-
-    /** Whether a service has no endpoints in this snapshot, but may have some in the store. */
-    public boolean isLeftOut(String service) {
-        return isIncomplete(service) && service(service).endpoints().isEmpty();
     }
 
     /** Returns an estimate of the number of missing instances; 0 only if the snapshot is complete. */

@@ -428,7 +428,7 @@ class MassLossProtectionTest {
     void disabledProtectionKeepsNothing() {
         TableModel unprotected = new TableModel(new MassLossProtection(0), this::nowMs);
         register("a", "b", "c");
-        unprotected.replace(new Listing(revision, List.copyOf(store.values())), true);
+        Listings.replace(unprotected, new Listing(revision, List.copyOf(store.values())), true);
         unprotected.apply(++revision, List.of(deletion("a"), deletion("b"), deletion("c")));
         assertEquals(List.of(), unprotected.snapshot().service("orders").instances());
     }
@@ -492,7 +492,7 @@ class MassLossProtectionTest {
     }
 
     private void list(boolean wasConfirmed) {
-        model.replace(new Listing(revision, List.copyOf(store.values())), wasConfirmed);
+        Listings.replace(model, new Listing(revision, List.copyOf(store.values())), wasConfirmed);
     }
 
     private void pass(long ms) {

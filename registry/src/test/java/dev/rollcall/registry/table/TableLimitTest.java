@@ -47,9 +47,9 @@ class TableLimitTest {
             TableSnapshot snapshot = model.snapshot();
             assertEquals(6, snapshot.service("big").instances().size());
             assertEquals(5, snapshot.omittedInstances());
-            assertTrue(snapshot.isIncomplete("big") && !snapshot.isLeftOut("big"));
-            assertTrue(snapshot.isLeftOut("other"));
-            assertFalse(snapshot.isIncomplete("web") || snapshot.isLeftOut("unknown"));
+            assertTrue(snapshot.isIncomplete("big") && !snapshot.find("big").isLeftOut());
+            assertTrue(snapshot.find("other").isLeftOut());
+            assertFalse(snapshot.isIncomplete("web") || snapshot.find("unknown").isLeftOut());
             assertFalse(model.isListUseful());
             list();
         }
@@ -90,7 +90,7 @@ class TableLimitTest {
         }
         assertEquals(
                 Omissions.MAX_SERVICES, model.snapshot().omissions().services().size());
-        assertTrue(model.snapshot().isLeftOut("s" + (Omissions.MAX_SERVICES + 299)));
+        assertTrue(model.snapshot().find("s" + (Omissions.MAX_SERVICES + 299)).isLeftOut());
     }
 
     @Test
@@ -227,6 +227,6 @@ class TableLimitTest {
     }
 
     private void list() {
-        model.replace(new Listing(revision, List.copyOf(store.values())), true);
+        Listings.replace(model, new Listing(revision, List.copyOf(store.values())), true);
     }
 }

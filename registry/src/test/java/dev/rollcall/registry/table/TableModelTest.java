@@ -20,8 +20,10 @@ class TableModelTest {
     void replacesContentWithList() {
         assertEquals(
                 Set.of("orders", "payments"),
-                model.replace(
-                        listing(9, pair("orders", "b", 3), pair("orders", "a", 5), pair("payments", "p", 4)), true));
+                Listings.replace(
+                        model,
+                        listing(9, pair("orders", "b", 3), pair("orders", "a", 5), pair("payments", "p", 4)),
+                        true));
         assertEquals(9, model.snapshot().revision());
         assertEquals(5, model.snapshot().index());
         assertEquals(List.of("a", "b"), ids("orders"));
@@ -34,7 +36,7 @@ class TableModelTest {
 
     @Test
     void indexIsRevisionOfLastChangeOfService() {
-        model.replace(listing(9, pair("orders", "a", 5), pair("payments", "p", 4)), true);
+        Listings.replace(model, listing(9, pair("orders", "a", 5), pair("payments", "p", 4)), true);
         assertEquals(Set.of("payments"), model.apply(12, List.of(put("payments", "q", 12))));
         assertEquals(5, index("orders"));
         assertEquals(12, index("payments"));
@@ -72,8 +74,10 @@ class TableModelTest {
 
     @Test
     void replaceReturnsChangedServices() {
-        model.replace(listing(9, pair("orders", "a", 5), pair("payments", "p", 4), pair("carts", "c", 3)), true);
-        Set<String> changed = model.replace(listing(20, pair("orders", "a", 5), pair("payments", "q", 15)), true);
+        Listings.replace(
+                model, listing(9, pair("orders", "a", 5), pair("payments", "p", 4), pair("carts", "c", 3)), true);
+        Set<String> changed =
+                Listings.replace(model, listing(20, pair("orders", "a", 5), pair("payments", "q", 15)), true);
         assertEquals(Set.of("payments", "carts"), changed);
         assertEquals(5, index("orders"));
         assertEquals(15, index("payments"));
@@ -82,16 +86,16 @@ class TableModelTest {
 
     @Test
     void missedDeletionIncreasesIndexOfService() {
-        model.replace(listing(9, pair("orders", "a", 5), pair("orders", "b", 3)), true);
-        model.replace(listing(20, pair("orders", "a", 5)), true);
+        Listings.replace(model, listing(9, pair("orders", "a", 5), pair("orders", "b", 3)), true);
+        Listings.replace(model, listing(20, pair("orders", "a", 5)), true);
         assertEquals(20, index("orders"));
         assertEquals(List.of("a"), ids("orders"));
     }
 
     @Test
     void lowerRevisionResetsIndexes() {
-        model.replace(listing(50, pair("orders", "a", 45), pair("payments", "p", 40)), true);
-        assertEquals(Set.of("orders", "payments"), model.replace(listing(30, pair("orders", "a", 20)), true));
+        Listings.replace(model, listing(50, pair("orders", "a", 45), pair("payments", "p", 40)), true);
+        assertEquals(Set.of("orders", "payments"), Listings.replace(model, listing(30, pair("orders", "a", 20)), true));
         assertEquals(20, index("orders"));
         assertEquals(0, index("payments"));
         assertEquals(20, model.snapshot().index());
@@ -114,7 +118,7 @@ class TableModelTest {
     @Test
     void ignoresInvalidRecords() {
         Pair broken = new Pair(Records.key("orders", "b"), "{}", 6, 6, 0);
-        model.replace(listing(9, pair("orders", "a", 5), broken), true);
+        Listings.replace(model, listing(9, pair("orders", "a", 5), broken), true);
         assertEquals(List.of("a"), ids("orders"));
         model.apply(10, List.of(new Change(new Pair(Records.key("orders", "a"), "no JSON", 5, 10, 0), false)));
         assertEquals(List.of(), ids("orders"));

@@ -27,11 +27,6 @@ public final class TextFile {
 
     private TextFile() {}
 
-    /** Reads a text file. Its lines end with a line feed. */
-    public static String read(Path file) throws IOException {
-        return decode(file, bytes(file, MAX_MIB));
-    }
-
     /** Reads a file, which may be a pipe. The message of an exception begins with its name. */
     public static byte[] bytes(Path file, int maxMiB) throws IOException {
         byte[] content;
@@ -50,7 +45,7 @@ public final class TextFile {
         return content;
     }
 
-    /** Decodes the content of a text file, as {@link #read} does. */
+    /** Decodes the content of a text file. The lines of the result end with a line feed. */
     public static String decode(Path file, byte[] content) throws IOException {
         Charset charset = charset(content);
         CharBuffer decoded = CharBuffer.allocate(content.length);
