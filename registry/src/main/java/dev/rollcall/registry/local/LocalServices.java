@@ -1,6 +1,5 @@
 package dev.rollcall.registry.local;
 
-import dev.rollcall.net.text.PlainText;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.check.Probes;
@@ -19,7 +18,6 @@ import io.vertx.core.Vertx;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -236,12 +234,6 @@ public final class LocalServices {
         return change(() -> registrations.setAgentMaintenance(maintenanceReason(enabled, reason)));
     }
 
-    /** Returns the reason of the maintenance mode of the agent; empty if it is off. */
-    public Future<Optional<String>> agentMaintenance() {
-        return loop.call(() -> Future.succeededFuture(
-                Optional.ofNullable(registrations.agentMaintenance()).map(PlainText::escape)));
-    }
-
     private static @Nullable String maintenanceReason(boolean enabled, String reason) {
         if (reason.length() > MAX_REASON) {
             throw new InvalidServiceException(
@@ -279,11 +271,10 @@ public final class LocalServices {
     }
 
     private void reportedStatusChanged() {
-        SavedServicesFile saved = file;
-        if (saved != null) {
-            saved.changed();
+        if (file != null) {
+            file.changed();
             // Deferred, so that a registration and the status of its checks share one save.
-            loop.run(saved::saveOrWarn);
+            loop.run(() -> saveOrWarn(false));
         }
     }
 
@@ -297,25 +288,11 @@ public final class LocalServices {
     }
 
     private Future<Void> save(boolean changed) {
-        SavedServicesFile saved = file;
-        if (saved == null) {
-            return Future.succeededFuture();
-        }
-        if (changed) {
-            saved.changed();
-        }
-        return saved.save();
+        return file == null ? Future.succeededFuture() : file.save(changed);
     }
 
     private Future<Void> saveOrWarn(boolean changed) {
-        SavedServicesFile saved = file;
-        if (saved == null) {
-            return Future.succeededFuture();
-        }
-        if (changed) {
-            saved.changed();
-        }
-        return saved.saveOrWarn();
+        return file == null ? Future.succeededFuture() : file.saveOrWarn(changed);
     }
 
     /** Returns the faults that prevent health checks from running. */

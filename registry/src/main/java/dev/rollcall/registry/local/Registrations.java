@@ -94,11 +94,6 @@ final class Registrations {
         setAgentMaintenance(saved.agentMaintenance());
     }
 
-    @Nullable
-    String agentMaintenance() {
-        return agentMaintenance;
-    }
-
     /**
      * Starts or ends the maintenance mode of the agent. Returns whether anything has changed.
      *

@@ -15,11 +15,12 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.Writer;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,12 +76,8 @@ record SavedServices(
             if (version == null || version != VERSION) {
                 throw new InvalidServiceException("its version is " + version + ", this agent reads " + VERSION);
             }
-            List<ServiceDefinition> services = new ArrayList<>();
-            for (JsonObject service : objects(json, "services")) {
-                services.add(decode(service));
-            }
             return new SavedServices(
-                    services,
+                    objects(json, "services").map(SavedServices::decode).toList(),
                     texts(json, "maintenance"),
                     json.getString("agentMaintenance"),
                     SavedInstance.decodeAll(json.getJsonObject("instances", new JsonObject())));
@@ -111,10 +108,8 @@ record SavedServices(
     }
 
     private static ServiceDefinition decode(JsonObject json) {
-        List<CheckDefinition> checks = new ArrayList<>();
-        for (JsonObject check : objects(json, "checks")) {
-            checks.add(decodeCheck(check));
-        }
+        List<CheckDefinition> checks =
+                objects(json, "checks").map(SavedServices::decodeCheck).toList();
         return new ServiceDefinition(
                 json.getString("name"),
                 json.getString("id"),
@@ -235,21 +230,13 @@ record SavedServices(
                 : new CheckTls(tls.getString("caFile"), tls.getBoolean("verify"), tls.getString("serverName"));
     }
 
-    private static List<JsonObject> objects(JsonObject json, String key) {
+    private static Stream<JsonObject> objects(JsonObject json, String key) {
         JsonArray array = json.getJsonArray(key);
-        List<JsonObject> objects = new ArrayList<>(array.size());
-        for (int i = 0; i < array.size(); i++) {
-            objects.add(array.getJsonObject(i));
-        }
-        return objects;
+        return IntStream.range(0, array.size()).mapToObj(array::getJsonObject);
     }
 
     private static List<String> texts(JsonArray array) {
-        List<String> texts = new ArrayList<>(array.size());
-        for (int i = 0; i < array.size(); i++) {
-            texts.add(array.getString(i));
-        }
-        return texts;
+        return IntStream.range(0, array.size()).mapToObj(array::getString).toList();
     }
 
     private static Map<String, String> texts(JsonObject json, String key) {

@@ -118,7 +118,7 @@ final class SavedServicesFile {
 
     /** Writes what is pending and releases the lock. No save may follow. Never fails. */
     Future<Void> close() {
-        return Future.join(saveOrWarn(), reports.flush())
+        return Future.join(saveOrWarn(false), reports.flush())
                 .onComplete(ignored -> unlock())
                 .mapEmpty();
     }
@@ -147,8 +147,8 @@ final class SavedServicesFile {
     }
 
     /** Like {@link #save}, but logs a failure: drains and reports also work without a writable data directory. */
-    Future<Void> saveOrWarn() {
-        return save().onSuccess(ignored -> failureLogged = false).otherwise(cause -> {
+    Future<Void> saveOrWarn(boolean changed) {
+        return save(changed).onSuccess(ignored -> failureLogged = false).otherwise(cause -> {
             if (!failureLogged) {
                 failureLogged = true;
                 LOG.warn("a restart of the agent loses drains and the statuses of TTL checks: {}", cause.getMessage());
@@ -157,8 +157,15 @@ final class SavedServicesFile {
         });
     }
 
-    /** Completes when all changes so far are on disk; at once if they already are. */
-    Future<Void> save() {
+    /**
+     * Completes when all changes so far are on disk; at once if they already are.
+     *
+     * @param changed whether to record a change first
+     */
+    Future<Void> save(boolean changed) {
+        if (changed) {
+            changed();
+        }
         if (savedChanges == changes) {
             return Future.succeededFuture();
         }
