@@ -5,7 +5,6 @@ import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Get;
 import dev.rollcall.registry.port.KeyValueException;
 import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Future;
@@ -23,12 +22,10 @@ import java.util.stream.Collectors;
  * that they are gone, and this agent would send requests to them.
  */
 final class EarlierLosses {
-    private static final long CALL_TIMEOUT_MS = 5_000;
     /** Leases that are lost together expire within their TTL, which is seldom longer. */
     private static final long WINDOW_MS = 60_000;
 
-    private final EventLoopExecutor loop;
-    private final KeyValue store;
+    private final RangeReader reader;
     private final HistoryReader history;
     private final EndpointTable table;
     private final long nowMs;
@@ -38,9 +35,8 @@ final class EarlierLosses {
     private long lostBytes;
 
     EarlierLosses(EventLoopExecutor loop, KeyValue store, HistoryReader history, EndpointTable table) {
-        this.loop = loop;
         this.nowMs = loop.currentTimeMillis();
-        this.store = store;
+        this.reader = new RangeReader(loop, store);
         this.history = history;
         this.table = table;
     }
@@ -98,8 +94,7 @@ final class EarlierLosses {
 
     /** Whether an operator has confirmed that the lost instances are gone. */
     private Future<Boolean> isConfirmed(String service) {
-        Get confirmation = new Get(InstanceRecord.INSTANCES + service);
-        return loop.withTimeout(CALL_TIMEOUT_MS, store.txn(List.of(), List.of(confirmation), List.of()))
+        return reader.get(InstanceRecord.INSTANCES + service)
                 .map(result -> !result.found().isEmpty());
     }
 
@@ -109,8 +104,7 @@ final class EarlierLosses {
      */
     private Future<Map<Instance, Long>> lostAfter(String service, long revision) {
         Map<Instance, Long> lost = new HashMap<>();
-        return new RangeReader(loop, store)
-                .read(HistoryLoader.instances(service + "/", revision), pair -> {
+        return reader.read(HistoryLoader.instances(service + "/", revision), pair -> {
                     HistoryEvent event = last.get(pair.key());
                     Instance instance = InstanceTracker.decode(pair);
                     if (instance != null && event != null && isLoss(event) && lostBytes < HistoryMemory.MAX_BYTES) {

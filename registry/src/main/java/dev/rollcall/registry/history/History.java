@@ -5,7 +5,6 @@ import dev.rollcall.registry.history.RecorderElection.Delay;
 import dev.rollcall.registry.history.RecordingSession.Limits;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.TableSnapshot;
 import io.vertx.core.Future;
@@ -81,17 +80,7 @@ public final class History {
         this.emptyRevision = emptyRevision;
         this.reader = new HistoryReader(loop, store);
         this.recorder = new Recorder(loop, store, limits, new Backoff(50, 5_000, loop.random()));
-        this.election = new RecorderElection(loop, store, agent, delay, new RecorderElection.Listener() {
-            @Override
-            public void elected(Compare condition) {
-                recorder.start(condition);
-            }
-
-            @Override
-            public void replaced() {
-                recorder.stop();
-            }
-        });
+        this.election = new RecorderElection(loop, store, agent, delay, recorder);
     }
 
     /** Takes part in the election of the recorder as soon as there are instances. */

@@ -3,7 +3,6 @@ package dev.rollcall.registry.history;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Get;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Range;
 import dev.rollcall.registry.port.KeyValueException;
@@ -17,7 +16,6 @@ import java.util.Map;
  * position. If that revision is compacted, the current instances are compared with their last recorded changes instead.
  */
 final class HistoryLoader {
-    private static final long CALL_TIMEOUT_MS = 5_000;
     private static final int PAGE_KEYS = 1_000;
     private static final int PAGE_INSTANCES = 500;
     /** With {@link Block#MAX_EVENTS} events each, a page has about 0.5 MiB. */
@@ -25,8 +23,6 @@ final class HistoryLoader {
     /** More than recorders keep. Further ones were written by clients, and are neither counted nor deleted. */
     private static final int MAX_BLOCKS = Retention.MAX_EVENTS + 2 * Retention.MAX_TIMELINE_EVENTS;
 
-    private final EventLoopExecutor loop;
-    private final KeyValue store;
     private final RangeReader reader;
     private final long emptyRevision;
     private int blocks;
@@ -52,19 +48,16 @@ final class HistoryLoader {
 
     /** @param emptyRevision a revision without instances, where a new history begins; 0 if none is known */
     HistoryLoader(EventLoopExecutor loop, KeyValue store, long emptyRevision) {
-        this.loop = loop;
-        this.store = store;
         this.emptyRevision = emptyRevision;
         this.reader = new RangeReader(loop, store);
     }
 
     Future<Loaded> load() {
-        return loop.withTimeout(CALL_TIMEOUT_MS, store.txn(List.of(), List.of(new Get(Position.KEY)), List.of()))
-                .compose(result -> {
-                    Retention retention = new Retention();
-                    return reader.read(range(Block.HISTORY, PAGE_KEYS, true, 0), pair -> add(retention, pair))
-                            .compose(ignored -> load(result.found(), retention, result.revision()));
-                });
+        return reader.get(Position.KEY).compose(result -> {
+            Retention retention = new Retention();
+            return reader.read(range(Block.HISTORY, PAGE_KEYS, true, 0), pair -> add(retention, pair))
+                    .compose(ignored -> load(result.found(), retention, result.revision()));
+        });
     }
 
     /** The newest blocks come first. */
@@ -99,19 +92,11 @@ final class HistoryLoader {
                 stored.instances());
         InstanceTracker instances = new InstanceTracker(HistoryMemory.MAX_ENTRIES);
         return reader.read(instances("", 0), instances::add).compose(revision -> {
-            if (instances.isUnchangedSince(position)) {
-                return Future.succeededFuture(
-                        new Loaded(position, written, retention, instances, revision, List.of(), revision));
-            }
-            return lastChanges()
-                    .map(recorded -> new Loaded(
-                            position,
-                            written,
-                            retention,
-                            instances,
-                            revision,
-                            instances.changesSince(position, revision, recorded),
-                            revision));
+            Future<List<InstanceChange>> missed = instances.isUnchangedSince(position)
+                    ? Future.succeededFuture(List.of())
+                    : lastChanges().map(recorded -> instances.changesSince(position, revision, recorded));
+            return missed.map(
+                    changes -> new Loaded(position, written, retention, instances, revision, changes, revision));
         });
     }
 

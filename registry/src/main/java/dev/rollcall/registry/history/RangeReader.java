@@ -2,10 +2,13 @@ package dev.rollcall.registry.history;
 
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValue.Get;
 import dev.rollcall.registry.port.KeyValue.Page;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Range;
+import dev.rollcall.registry.port.KeyValue.TxnResult;
 import io.vertx.core.Future;
+import java.util.List;
 import java.util.function.Consumer;
 
 /** Reads all pairs with a prefix in pages, all at the same revision. */
@@ -37,6 +40,11 @@ final class RangeReader {
                     new Range(last + '\0', range.to(), range.limit(), range.keysOnly(), revision, range.serializable());
             return read(rest, pairs);
         });
+    }
+
+    /** Reads a single key. */
+    Future<TxnResult> get(String key) {
+        return loop.withTimeout(CALL_TIMEOUT_MS, store.txn(List.of(), List.of(new Get(key)), List.of()));
     }
 
     Future<Page> page(Range range) {

@@ -52,6 +52,10 @@ final class Recorder {
 
     void stop() {
         generation++;
+        closeSession();
+    }
+
+    private void closeSession() {
         RecordingSession open = session;
         session = null;
         if (open != null) {
@@ -98,11 +102,7 @@ final class Recorder {
         if (current != generation) {
             return;
         }
-        RecordingSession ended = session;
-        session = null;
-        if (ended != null) {
-            upToDate(ended.upToDateMs());
-        }
+        closeSession();
         if (loop.nanoTime() - openedNanos > TimeUnit.MILLISECONDS.toNanos(STABLE_SESSION_MS)) {
             backoff.reset();
         }

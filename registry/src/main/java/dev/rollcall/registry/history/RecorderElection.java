@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * Elects one agent that records the history: the one that holds a key under its lease. The others watch the key. When it
  * is deleted, each waits for a random time, so that of thousands of agents only a few try to write it.
  *
- * <p>An agent can be replaced without noticing it at once. So writes need the condition of {@link Listener#elected}.
+ * <p>An agent can be replaced without noticing it at once. So writes need the condition of {@link Recorder#start}.
  * Confined to its loop.
  */
 final class RecorderElection {
@@ -35,7 +35,7 @@ final class RecorderElection {
     private final KeyValue store;
     private final String agent;
     private final Delay delay;
-    private final Listener listener;
+    private final Recorder recorder;
     private final RenewedLease lease;
     private final Backoff backoff;
     private final KeyMirror<Change> mirror;
@@ -50,21 +50,13 @@ final class RecorderElection {
         }
     }
 
-    /** Receives the results, on the loop. */
-    interface Listener {
-        /** @param recorder true while this agent is the recorder */
-        void elected(Compare recorder);
-
-        void replaced();
-    }
-
-    RecorderElection(EventLoopExecutor loop, KeyValue store, String agent, Delay delay, Listener listener) {
+    RecorderElection(EventLoopExecutor loop, KeyValue store, String agent, Delay delay, Recorder recorder) {
         this.loop = loop;
         this.backoff = new Backoff(50, 5_000, loop.random());
         this.store = store;
         this.agent = agent;
         this.delay = delay;
-        this.listener = listener;
+        this.recorder = recorder;
         this.lease = new RenewedLease(loop, store, this::restart);
         this.mirror = KeyMirror.ofKeys(
                 loop,
@@ -102,7 +94,7 @@ final class RecorderElection {
     private Future<Void> resign() {
         if (elected) {
             elected = false;
-            listener.replaced();
+            recorder.stop();
         }
         return lease.revoke();
     }
@@ -145,7 +137,7 @@ final class RecorderElection {
                     backoff.reset();
                     elected = true;
                     LOG.debug("history: this agent records the changes of instances");
-                    listener.elected(new Compare(KEY, result.result().revision()));
+                    recorder.start(new Compare(KEY, result.result().revision()));
                 });
     }
 }
