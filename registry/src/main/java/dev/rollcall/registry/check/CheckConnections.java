@@ -75,7 +75,7 @@ final class CheckConnections {
             List<SocketAddress> addresses,
             String host,
             int port,
-            @Nullable Tls tls) {}
+            @Nullable ClientSSLOptions tls) {}
 
     /**
      * Resolves the host of a check, see {@link TargetResolver#resolve}, and reads its TLS options.
@@ -91,14 +91,14 @@ final class CheckConnections {
 
     /** Opens an HTTP/2 connection, and closes it after the exchange or the timeout. */
     <T> Future<T> http2(Target target, long timeoutMs, Function<HttpClientConnection, Future<T>> exchange) {
-        Tls tls = target.tls();
+        ClientSSLOptions tls = target.tls();
         HttpConnectOptions options = new HttpConnectOptions()
                 .setHost(target.host())
                 .setPort(target.port())
                 .setSsl(tls != null)
                 .setConnectTimeout(connectTimeoutMs(timeoutMs));
         if (tls != null) {
-            options.setSslOptions(tls.options().copy().setUseAlpn(true));
+            options.setSslOptions(tls.copy().setUseAlpn(true));
         }
         return use(
                 target,
@@ -110,14 +110,14 @@ final class CheckConnections {
 
     /** Opens a TCP connection, and closes it after the exchange or the timeout. */
     <T> Future<T> tcp(Target target, long timeoutMs, Function<NetSocket, Future<T>> exchange) {
-        Tls tls = target.tls();
+        ClientSSLOptions tls = target.tls();
         ConnectOptions options = new ConnectOptions()
                 .setHost(target.host())
                 .setPort(target.port())
                 .setSsl(tls != null)
                 .setTimeout(connectTimeoutMs(timeoutMs));
         if (tls != null) {
-            options.setSslOptions(tls.options());
+            options.setSslOptions(tls);
             // The JDK sends a host as the server name only if it has a dot.
             if (target.host().matches("[A-Za-z0-9-]+")) {
                 options.setSniServerName(target.host());
@@ -156,8 +156,8 @@ final class CheckConnections {
         return StallAwareTimeout.of(loop, timeoutMs, result).onComplete(ignored -> finished.tryComplete());
     }
 
-    private Clients clients(@Nullable Tls tls) {
-        return tls == null || tls.verify() ? verifying : trustingAll;
+    private Clients clients(@Nullable ClientSSLOptions tls) {
+        return tls == null || !tls.isTrustAll() ? verifying : trustingAll;
     }
 
     /**
@@ -167,7 +167,4 @@ final class CheckConnections {
     private static int connectTimeoutMs(long timeoutMs) {
         return 2 * (int) timeoutMs;
     }
-
-    /** TLS options of one connection, and whether the certificate is verified. */
-    record Tls(ClientSSLOptions options, boolean verify) {}
 }

@@ -39,17 +39,7 @@ final class CheckTlsOptions {
     }
 
     /** Returns the TLS options for the next probe. Fails only if the CA file has never been valid. */
-    Future<CheckConnections.Tls> current() {
-        return readOptions().map(current -> new CheckConnections.Tls(current, tls.verify()));
-    }
-
-    /** Returns the name that the certificate of a host must have. */
-    String serverName(String host) {
-        String name = tls.serverName();
-        return name == null ? host : name;
-    }
-
-    private Future<ClientSSLOptions> readOptions() {
+    Future<ClientSSLOptions> current() {
         String file = tls.caFile();
         if (file == null) {
             return Future.succeededFuture(options);
@@ -58,6 +48,12 @@ final class CheckTlsOptions {
                 .readFile(file)
                 .compose(this::parse)
                 .recover(failure -> keepLastContent(file, String.valueOf(failure.getMessage())));
+    }
+
+    /** Returns the name that the certificate of a host must have. */
+    String serverName(String host) {
+        String name = tls.serverName();
+        return name == null ? host : name;
     }
 
     private Future<ClientSSLOptions> parse(Buffer pem) {
