@@ -1,6 +1,7 @@
 package dev.rollcall.registry.balance;
 
 import java.util.Arrays;
+import java.util.stream.IntStream;
 
 /**
  * Weighted round robin. In a cycle of as many picks as the sum of the weights, each server is picked exactly as often as
@@ -30,7 +31,10 @@ final class WeightedRotation {
 
     /** @param weights weight of each server, 0 or more; at least one is positive */
     WeightedRotation(long[] weights) {
-        servers = positive(weights);
+        servers = IntStream.range(0, weights.length).filter(i -> weights[i] > 0).toArray();
+        if (servers.length == 0) {
+            throw new IllegalArgumentException("no server has a positive weight");
+        }
         ends = new long[servers.length];
         long divisor = 0;
         long sum = 0;
@@ -61,20 +65,6 @@ final class WeightedRotation {
         }
         int found = Arrays.binarySearch(ends, slot);
         return servers[found >= 0 ? found + 1 : -found - 1];
-    }
-
-    private static int[] positive(long[] weights) {
-        int[] found = new int[weights.length];
-        int count = 0;
-        for (int i = 0; i < weights.length; i++) {
-            if (weights[i] > 0) {
-                found[count++] = i;
-            }
-        }
-        if (count == 0) {
-            throw new IllegalArgumentException("no server has a positive weight");
-        }
-        return Arrays.copyOf(found, count);
     }
 
     private static long step(long slots) {
@@ -109,13 +99,6 @@ final class WeightedRotation {
     }
 
     private static long greatestCommonDivisor(long a, long b) {
-        long x = a;
-        long y = b;
-        while (y != 0) {
-            long rest = x % y;
-            x = y;
-            y = rest;
-        }
-        return x;
+        return b == 0 ? a : greatestCommonDivisor(b, a % b);
     }
 }

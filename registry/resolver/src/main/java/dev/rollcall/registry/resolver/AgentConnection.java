@@ -10,6 +10,7 @@ import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpConnectOptions;
 import io.vertx.core.http.HttpVersion;
 import java.util.Random;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,19 +28,10 @@ final class AgentConnection {
     private static final int CONNECT_TIMEOUT_MS = 2_000;
     private static final long FIRST_BACKOFF_MS = 100;
 
-    /** Receives connection events. */
-    interface Listener {
-
-        /** The connection is open and accepts streams. */
-        void connected(HttpClientConnection connection);
-
-        /** The connection and all its streams are closed. */
-        void disconnected();
-    }
-
     private final Vertx vertx;
     private final RollcallOptions options;
-    private final Listener listener;
+    private final Consumer<HttpClientConnection> onConnected;
+    private final Runnable onDisconnected;
     private final HttpClientAgent client;
 
     private @Nullable HttpClientConnection connection;
@@ -48,12 +40,18 @@ final class AgentConnection {
     private int failures;
     private boolean closed;
 
-    AgentConnection(Vertx vertx, RollcallOptions options, Listener listener) {
+    /**
+     * @param onConnected runs when a connection is open and accepts streams
+     * @param onDisconnected runs when the connection and all its streams are closed
+     */
+    AgentConnection(
+            Vertx vertx, RollcallOptions options, Consumer<HttpClientConnection> onConnected, Runnable onDisconnected) {
         this.vertx = vertx;
         this.options = options;
         long maxBackoffMs = Math.max(2, options.maxBackoff().toMillis());
         this.backoff = new Backoff(Math.min(FIRST_BACKOFF_MS, maxBackoffMs), maxBackoffMs, new Random());
-        this.listener = listener;
+        this.onConnected = onConnected;
+        this.onDisconnected = onDisconnected;
         this.client = vertx.createHttpClient(new HttpClientOptions()
                 .setProtocolVersion(HttpVersion.HTTP_2)
                 .setHttp2ClearTextUpgrade(false)
@@ -116,7 +114,7 @@ final class AgentConnection {
         }
         connection = null;
         broken.close();
-        listener.disconnected();
+        onDisconnected.run();
         tryNext(agentIndex, reason);
     }
 
@@ -136,7 +134,7 @@ final class AgentConnection {
         opened.closeHandler(v -> disconnect(opened, "connection closed"));
         opened.goAwayHandler(v -> disconnect(opened, "the agent sent GOAWAY"));
         LOG.debug("connected to agent {}", agent());
-        listener.connected(opened);
+        onConnected.accept(opened);
     }
 
     private void tryNext(int attemptedIndex, String reason) {

@@ -12,15 +12,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class CurrentEndpoints {
 
-    /** Where a list comes from. */
-    enum Source {
-        /** There is no list yet. */
-        NONE,
-        /** From the file of an earlier process, because no agent has responded yet. */
-        CACHE,
-        AGENT
-    }
-
     /** What happened to a received list. */
     enum Outcome {
         REPLACED,
@@ -30,14 +21,15 @@ final class CurrentEndpoints {
     }
 
     /**
+     * @param cached whether the list is from the file of an earlier process, because no agent has responded yet
      * @param live whether the list is kept up to date
      * @param asOfNanos if it is not, the time until which it was
      */
     private record State(
-            @Nullable List<ServiceEndpoint> endpoints, long index, Source source, boolean live, long asOfNanos) {
+            @Nullable List<ServiceEndpoint> endpoints, long index, boolean cached, boolean live, long asOfNanos) {
 
         State at(boolean nowLive, long nanos) {
-            return new State(endpoints, index, source, nowLive, nanos);
+            return new State(endpoints, index, cached, nowLive, nanos);
         }
     }
 
@@ -46,7 +38,7 @@ final class CurrentEndpoints {
     private boolean streamHadEndpoints;
 
     CurrentEndpoints(long nowNanos) {
-        state = new State(null, 0, Source.NONE, false, nowNanos);
+        state = new State(null, 0, false, false, nowNanos);
     }
 
     /** Returns the list, which is the same object until its content changes; null if there is none. */
@@ -55,8 +47,8 @@ final class CurrentEndpoints {
         return state.endpoints;
     }
 
-    Source source() {
-        return state.source;
+    boolean isCached() {
+        return state.cached;
     }
 
     /** Returns for how long the list may have been outdated; 0 while an agent keeps it up to date. */
@@ -99,7 +91,7 @@ final class CurrentEndpoints {
         if (state.live || (known != null && !known.isEmpty())) {
             return false;
         }
-        state = new State(cached.endpoints(), cached.index(), Source.CACHE, false, nowNanos - nanos(ageMs));
+        state = new State(cached.endpoints(), cached.index(), true, false, nowNanos - nanos(ageMs));
         return true;
     }
 
@@ -108,7 +100,7 @@ final class CurrentEndpoints {
         List<ServiceEndpoint> known = state.endpoints;
         // Keep the object if the content is equal, so that load balancers keep their position.
         List<ServiceEndpoint> next = received.endpoints().equals(known) ? known : received.endpoints();
-        state = new State(next, received.index(), Source.AGENT, !received.stale(), nowNanos - nanos(received.ageMs()));
+        state = new State(next, received.index(), false, !received.stale(), nowNanos - nanos(received.ageMs()));
     }
 
     private static long nanos(long ms) {

@@ -32,7 +32,7 @@ public final class RollcallMetrics implements MeterBinder {
         resolver.addFeedListener(new ServiceFeed.Listener() {
             @Override
             public void hasEndpoints(ServiceFeed feed) {
-                meters.computeIfAbsent(feed, added -> register(registry, added));
+                meters.computeIfAbsent(feed, added -> new FeedMeters(registry, added).register());
             }
 
             @Override
@@ -45,55 +45,44 @@ public final class RollcallMetrics implements MeterBinder {
         });
     }
 
-    private static List<Meter> register(MeterRegistry registry, ServiceFeed feed) {
-        ServiceTraffic traffic = feed.traffic();
-        return List.of(
-                gauge(
-                        registry,
-                        feed,
-                        "endpoints",
-                        "Endpoints, including ejected ones",
-                        f -> f.status().endpoints()),
-                gauge(
-                        registry,
-                        feed,
-                        "endpoints.ejected",
-                        "Endpoints that get no requests after failures",
-                        f -> f.status().ejected()),
-                gauge(
-                        registry,
-                        feed,
-                        "list.cached",
-                        "1 while the list is one from the cache",
-                        f -> f.status().cached() ? 1 : 0),
-                gauge(
-                        registry,
-                        feed,
-                        "list.age.seconds",
-                        "Time for which no agent has updated the list",
-                        f -> f.status().ageMs() / 1_000.0),
-                counter(registry, feed, "ejections", Tags.empty(), f -> traffic.health.ejections()),
-                counter(registry, feed, "requests", Tags.of("outcome", "responded"), f -> traffic.responded.sum()),
-                counter(registry, feed, "requests", Tags.of("outcome", "interrupted"), f -> traffic.interrupted.sum()),
-                counter(registry, feed, "requests", Tags.of("outcome", "unreachable"), f -> traffic.unreachable.sum()));
-    }
+    /** Registers the meters of one service. */
+    private record FeedMeters(MeterRegistry registry, ServiceFeed feed) {
+        List<Meter> register() {
+            ServiceTraffic traffic = feed.traffic();
+            return List.of(
+                    gauge(
+                            "endpoints",
+                            "Endpoints, including ejected ones",
+                            f -> f.status().endpoints()),
+                    gauge(
+                            "endpoints.ejected",
+                            "Endpoints that get no requests after failures",
+                            f -> f.status().ejected()),
+                    gauge(
+                            "list.cached",
+                            "1 while the list is one from the cache",
+                            f -> f.status().cached() ? 1 : 0),
+                    gauge(
+                            "list.age.seconds",
+                            "Time for which no agent has updated the list",
+                            f -> f.status().ageMs() / 1_000.0),
+                    counter("ejections", Tags.empty(), f -> traffic.health.ejections()),
+                    counter("requests", Tags.of("outcome", "responded"), f -> traffic.responded.sum()),
+                    counter("requests", Tags.of("outcome", "interrupted"), f -> traffic.interrupted.sum()),
+                    counter("requests", Tags.of("outcome", "unreachable"), f -> traffic.unreachable.sum()));
+        }
 
-    private static Meter gauge(
-            MeterRegistry registry,
-            ServiceFeed feed,
-            String name,
-            String description,
-            ToDoubleFunction<ServiceFeed> value) {
-        return Gauge.builder("rollcall.resolver." + name, feed, value)
-                .description(description)
-                .tag("service", feed.service())
-                .register(registry);
-    }
+        private Meter gauge(String name, String description, ToDoubleFunction<ServiceFeed> value) {
+            return Gauge.builder("rollcall.resolver." + name, feed, value)
+                    .description(description)
+                    .tag("service", feed.service())
+                    .register(registry);
+        }
 
-    private static Meter counter(
-            MeterRegistry registry, ServiceFeed feed, String name, Tags tags, ToDoubleFunction<ServiceFeed> value) {
-        return FunctionCounter.builder("rollcall.resolver." + name, feed, value)
-                .tags(tags.and("service", feed.service()))
-                .register(registry);
+        private Meter counter(String name, Tags tags, ToDoubleFunction<ServiceFeed> value) {
+            return FunctionCounter.builder("rollcall.resolver." + name, feed, value)
+                    .tags(tags.and("service", feed.service()))
+                    .register(registry);
+        }
     }
 }

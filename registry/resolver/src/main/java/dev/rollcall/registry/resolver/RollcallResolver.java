@@ -63,17 +63,11 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
         this.balancer = new EndpointBalancer(options, this::traffic, System::nanoTime);
         Path directory = options.cacheDirectory();
         this.cache = directory == null ? null : new EndpointCache(vertx, context, directory, options.cacheMaxAge());
-        this.link = new AgentConnection(vertx, options, new AgentConnection.Listener() {
-            @Override
-            public void connected(HttpClientConnection connection) {
-                feeds.values().forEach(feed -> feed.open(connection));
-            }
-
-            @Override
-            public void disconnected() {
-                feeds.values().forEach(ServiceFeed::disconnected);
-            }
-        });
+        this.link = new AgentConnection(
+                vertx,
+                options,
+                connection -> feeds.values().forEach(feed -> feed.open(connection)),
+                () -> feeds.values().forEach(ServiceFeed::disconnected));
     }
 
     /**
@@ -160,48 +154,34 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
         });
     }
 
-    private final class FeedEvents implements ServiceFeed.Listener {
-
-        @Override
-        public void hasEndpoints(ServiceFeed feed) {
-            listeners.forEach(listener -> listener.hasEndpoints(feed));
-        }
-
-        @Override
-        public void closed(ServiceFeed feed) {
-            listeners.forEach(listener -> listener.closed(feed));
-        }
-    }
-
     private void start() {
         link.connect();
         if (cache != null) {
             cache.deleteExpired();
             long touchMs = Math.max(1, options.cacheMaxAge().toMillis() / 10);
-            vertx.setPeriodic(touchMs, timer -> touchCache(timer, cache));
+            repeatUntilClosed(touchMs, () -> touchCache(cache));
         }
         long shortestMs = Math.min(
                 options.silenceTimeout().toMillis(), options.firstListTimeout().toMillis());
-        long periodMs = Math.max(1, shortestMs / 4);
+        repeatUntilClosed(Math.max(1, shortestMs / 4), this::dropSilentConnection);
+    }
+
+    private void repeatUntilClosed(long periodMs, Runnable task) {
         vertx.setPeriodic(periodMs, timer -> {
             if (closed) {
                 vertx.cancelTimer(timer);
             } else {
-                dropSilentConnection();
+                task.run();
             }
         });
     }
 
     /** Marks the cached lists that are up to date, because a file is written only when its list changes. */
-    private void touchCache(long timer, EndpointCache files) {
-        if (closed) {
-            vertx.cancelTimer(timer);
-        } else {
-            files.touch(feeds.values().stream()
-                    .filter(ServiceFeed::isLive)
-                    .map(ServiceFeed::service)
-                    .toList());
-        }
+    private void touchCache(EndpointCache files) {
+        files.touch(feeds.values().stream()
+                .filter(ServiceFeed::isLive)
+                .map(ServiceFeed::service)
+                .toList());
     }
 
     private ServiceTraffic traffic(String service) {
@@ -233,7 +213,7 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
         if (feeds.size() >= options.maxServices()) {
             evictUnusedFeed(service);
         }
-        ServiceFeed feed = new ServiceFeed(service, vertx, options, link, cache, new FeedEvents());
+        ServiceFeed feed = new ServiceFeed(service, vertx, options, link, cache, listeners);
         feeds.put(service, feed);
         context.runOnContext(v -> feed.start(link.connection()));
         return feed;

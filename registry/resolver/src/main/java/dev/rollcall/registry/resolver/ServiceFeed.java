@@ -26,7 +26,7 @@ final class ServiceFeed {
     private final Vertx vertx;
     private final RollcallOptions options;
     private final @Nullable EndpointCache cache;
-    private final Listener listener;
+    private final List<Listener> listeners;
     private final ServiceStream stream;
     private final ServiceTraffic traffic;
 
@@ -61,12 +61,12 @@ final class ServiceFeed {
             RollcallOptions options,
             AgentConnection link,
             @Nullable EndpointCache cache,
-            Listener listener) {
+            List<Listener> listeners) {
         this.service = service;
         this.vertx = vertx;
         this.options = options;
         this.cache = cache;
-        this.listener = listener;
+        this.listeners = listeners;
         this.stream = new ServiceStream(service, vertx, options, link, this::received);
         this.traffic = new ServiceTraffic(options.ejection());
     }
@@ -112,7 +112,7 @@ final class ServiceFeed {
                 service,
                 known == null ? 0 : known.size(),
                 traffic.health.ejected(),
-                current.source() == CurrentEndpoints.Source.CACHE,
+                current.isCached(),
                 current.ageMs(System.nanoTime()));
     }
 
@@ -179,7 +179,7 @@ final class ServiceFeed {
     void close() {
         closed = true;
         stream.close();
-        listener.closed(this);
+        listeners.forEach(listener -> listener.closed(this));
         waiting.forEach(promise -> promise.tryFail(closedException()));
     }
 
@@ -235,7 +235,7 @@ final class ServiceFeed {
             traffic.replace(endpoints);
         }
         if (!endpoints.isEmpty()) {
-            listener.hasEndpoints(this);
+            listeners.forEach(listener -> listener.hasEndpoints(this));
         }
         waiting.forEach(promise -> promise.tryComplete(endpoints));
     }

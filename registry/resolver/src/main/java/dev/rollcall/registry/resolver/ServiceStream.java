@@ -172,10 +172,8 @@ final class ServiceStream {
     }
 
     private void endStream() {
-        streamNumber++;
-        isOpen = false;
         HttpClientRequest open = request;
-        request = null;
+        disconnected();
         if (open != null) {
             open.reset();
         }
