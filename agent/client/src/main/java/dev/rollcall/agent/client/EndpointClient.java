@@ -92,10 +92,7 @@ public final class EndpointClient implements Backend {
 
     private Future<byte[]> unary(Future<GrpcCall> call, byte[] request, CallContext context) {
         long timeoutMs = context.timeoutMs() > 0 ? context.timeoutMs() : options.callTimeoutMs();
-        return attempt(call, request, timeoutMs)
-                .outcome()
-                .recover(cause ->
-                        Future.failedFuture(cause instanceof UnsentException unsent ? withEndpoint(unsent) : cause));
+        return attempt(call, request, timeoutMs).outcome().recover(this::withEndpoint);
     }
 
     @Override
@@ -103,8 +100,7 @@ public final class EndpointClient implements Backend {
         ClientStream stream = new ClientStream(sink, client -> {});
         stream.begin(request(method, context)
                 .map(call -> new ClientStream.Opened(this, call))
-                .recover(cause ->
-                        Future.failedFuture(cause instanceof UnsentException unsent ? withEndpoint(unsent) : cause)));
+                .recover(this::withEndpoint));
         return stream;
     }
 
@@ -149,11 +145,7 @@ public final class EndpointClient implements Backend {
     }
 
     /** One attempt of a unary call. Fails with {@link UnsentException} if the call certainly had no effect. */
-    UnaryCall attempt(EtcdMethod method, byte[] message, CallContext context, long timeoutMs) {
-        return attempt(request(method, context), message, timeoutMs);
-    }
-
-    private UnaryCall attempt(Future<GrpcCall> request, byte[] message, long timeoutMs) {
+    UnaryCall attempt(Future<GrpcCall> request, byte[] message, long timeoutMs) {
         UnaryCall call = new UnaryCall(vertx, this);
         call.begin(request, message, timeoutMs);
         return call;
@@ -254,11 +246,15 @@ public final class EndpointClient implements Backend {
         return outcome.future();
     }
 
-    EtcdException withEndpoint(UnsentException unsent) {
+    private <T> Future<T> withEndpoint(Throwable cause) {
+        if (!(cause instanceof UnsentException unsent)) {
+            return Future.failedFuture(cause);
+        }
         EtcdException status = unsent.status();
-        return status.code() == GrpcStatus.UNAVAILABLE
-                ? new EtcdException(status.code(), "rollcall: endpoint " + endpoint + ": " + unsent.reason())
-                : status;
+        return Future.failedFuture(
+                status.code() == GrpcStatus.UNAVAILABLE
+                        ? new EtcdException(status.code(), "rollcall: endpoint " + endpoint + ": " + unsent.reason())
+                        : status);
     }
 
     /** The error for a connection or stream that broke after the request was sent. */

@@ -7,8 +7,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +35,6 @@ final class EndpointSet {
 
     private final List<Node> nodes = new ArrayList<>();
     private final RandomGenerator random;
-    private final LongSupplier nanoTime;
     private int current;
 
     /**
@@ -43,12 +42,11 @@ final class EndpointSet {
      *
      * @param clients endpoints in the order of preference
      */
-    EndpointSet(List<EndpointClient> clients, RandomGenerator random, LongSupplier nanoTime) {
+    EndpointSet(List<EndpointClient> clients, RandomGenerator random) {
         if (clients.isEmpty()) {
             throw new IllegalArgumentException("no endpoints");
         }
         this.random = random;
-        this.nanoTime = nanoTime;
         clients.forEach(this::add);
     }
 
@@ -110,7 +108,7 @@ final class EndpointSet {
     }
 
     private synchronized long earliestRetryMs() {
-        long now = nanoTime.getAsLong();
+        long now = System.nanoTime();
         long earliest = Long.MAX_VALUE;
         for (Node node : nodes) {
             earliest = Math.min(earliest, node.down ? Math.max(0, node.retryNanos - now) : 0);
@@ -119,7 +117,7 @@ final class EndpointSet {
     }
 
     private synchronized @Nullable EndpointClient pick(Set<EndpointClient> tried) {
-        long now = nanoTime.getAsLong();
+        long now = System.nanoTime();
         for (int i = 0; i < nodes.size(); i++) {
             Node node = nodes.get((current + i) % nodes.size());
             if (!tried.contains(node.client) && (!node.down || now - node.retryNanos >= 0)) {
@@ -178,7 +176,7 @@ final class EndpointSet {
         boolean wasAvailable = !node.down;
         node.lastError = error;
         node.down = true;
-        node.retryNanos = nanoTime.getAsLong() + TimeUnit.MILLISECONDS.toNanos(node.backoff.nextDelayMs());
+        node.retryNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(node.backoff.nextDelayMs());
         if (index == current) {
             for (int i = 1; i < nodes.size(); i++) {
                 int other = (current + i) % nodes.size();
@@ -193,14 +191,9 @@ final class EndpointSet {
 
     /** Describes all endpoints with their last errors. */
     synchronized String describe() {
-        StringBuilder text = new StringBuilder();
-        for (Node node : nodes) {
-            text.append(text.length() == 0 ? "" : "; ").append(node.client.endpoint());
-            if (node.down) {
-                text.append(": ").append(node.lastError);
-            }
-        }
-        return text.toString();
+        return nodes.stream()
+                .map(node -> node.client.endpoint() + (node.down ? ": " + node.lastError : ""))
+                .collect(Collectors.joining("; "));
     }
 
     /** Returns -1 if the endpoint has been removed. */

@@ -125,9 +125,9 @@ public final class EtcdClient implements Backend {
 
     /** Reads a key; empty if it does not exist. */
     public Future<Optional<KeyValue>> get(String key) {
-        return range(RangeRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .build())
+        RangeRequest request =
+                RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
+        return call(EtcdMethod.RANGE, request, RangeResponse.parser())
                 .map(response -> response.getKvsList().stream().findFirst());
     }
 
@@ -295,10 +295,6 @@ public final class EtcdClient implements Backend {
             return single;
         }
         throw new IllegalStateException("this client has no single endpoint: create it with an Endpoint");
-    }
-
-    private Future<RangeResponse> range(RangeRequest request) {
-        return call(EtcdMethod.RANGE, request, RangeResponse.parser());
     }
 
     /** Runs a call on the client's event loop and completes its future on the caller's context. */

@@ -114,7 +114,7 @@ public final class Upstream implements Backend {
         for (Endpoint endpoint : order) {
             clients.put(endpoint, new EndpointClient(vertx, endpoint, options, memory));
         }
-        this.set = new EndpointSet(order.stream().map(this::client).toList(), random, System::nanoTime);
+        this.set = new EndpointSet(order.stream().map(this::client).toList(), random);
         this.ticker = origin == null ? vertx.setPeriodic(PROBE_INTERVAL_MS, id -> probeEndpoints()) : NO_TIMER;
     }
 
@@ -272,13 +272,10 @@ public final class Upstream implements Backend {
             pendingBytes.addAndGet(-request.length);
             return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
-        return attempt(method, request, context).onComplete(done -> pendingBytes.addAndGet(-request.length));
-    }
-
-    private Future<byte[]> attempt(EtcdMethod method, byte[] request, CallContext context) {
         long timeoutMs = context.timeoutMs() > 0 ? context.timeoutMs() : options.callTimeoutMs();
         return new Attempts(method, request, context, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs))
-                .begin();
+                .begin()
+                .onComplete(done -> pendingBytes.addAndGet(-request.length));
     }
 
     @Override
@@ -459,7 +456,7 @@ public final class Upstream implements Backend {
         }
 
         private void attempt(EndpointClient client, long timeoutMs) {
-            UnaryCall attempt = client.attempt(method, message, call, timeoutMs);
+            UnaryCall attempt = client.attempt(client.request(method, call), message, timeoutMs);
             inFlight.add(attempt);
             attempt.outcome()
                     .onComplete(
