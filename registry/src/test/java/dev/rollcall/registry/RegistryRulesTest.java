@@ -8,15 +8,14 @@ import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
-import dev.rollcall.registry.resolver.RollcallMetrics;
 
 @AnalyzeClasses(packages = "dev.rollcall.registry", importOptions = DoNotIncludeTests.class)
 class RegistryRulesTest {
-    /** Gateways embed this jar, so it depends on Vert.x and one small library only. */
+    /** Applications embed this jar, so it depends on Vert.x and one small library only. */
     @ArchTest
     static final ArchRule DEPENDS_ONLY_ON_VERTX = classes()
             .that()
-            .doNotBelongToAnyOf(RollcallMetrics.class)
+            .resideOutsideOfPackage("..registry.resolver..")
             .should()
             .onlyDependOnClassesThat()
             .resideInAnyPackage(
@@ -35,23 +34,6 @@ class RegistryRulesTest {
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage("io.vertx..impl..", "io.vertx..internal..", "io.netty..internal..");
-
-    /** Gateways without Micrometer must be able to load all other classes. */
-    @ArchTest
-    static final ArchRule MICROMETER_IS_OPTIONAL = noClasses()
-            .that()
-            .doNotBelongToAnyOf(RollcallMetrics.class)
-            .should()
-            .dependOnClassesThat()
-            .belongToAnyOf(RollcallMetrics.class);
-
-    @ArchTest
-    static final ArchRule BALANCING_IS_PURE = classes()
-            .that()
-            .resideInAPackage("..registry.balance..")
-            .should()
-            .onlyDependOnClassesThat()
-            .resideInAnyPackage("..registry.balance..", "org.apiguardian.api", "org.jspecify..", "java..");
 
     @ArchTest
     static final ArchRule NO_CYCLES =

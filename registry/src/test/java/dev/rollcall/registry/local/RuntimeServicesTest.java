@@ -175,6 +175,11 @@ class RuntimeServicesTest {
         Await.value(report(Status.PASSING));
         awaitStatus(Status.PASSING);
         Await.until("endpoint", () -> store.get(ENDPOINT) != null);
+        Await.until(
+                "the agent has the response",
+                () -> Await.value(services.list()).stream()
+                        .anyMatch(service -> service.instance().service().equals("web")
+                                && service.state() == RegistrationState.REGISTERED));
     }
 
     private static ServiceDefinition.Builder web() {

@@ -1,0 +1,45 @@
+package dev.rollcall.registry.resolver;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+
+import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
+import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.lang.ArchRule;
+
+@AnalyzeClasses(packages = "dev.rollcall.registry", importOptions = DoNotIncludeTests.class)
+class ResolverRulesTest {
+    @ArchTest
+    static final ArchRule DEPENDS_ONLY_ON_VERTX = classes()
+            .that()
+            .doNotBelongToAnyOf(RollcallMetrics.class)
+            .should()
+            .onlyDependOnClassesThat()
+            .resideInAnyPackage(
+                    "dev.rollcall.registry..",
+                    "dev.rollcall.net..",
+                    "io.vertx.core..",
+                    "io.netty..",
+                    "org.slf4j..",
+                    "org.apiguardian.api",
+                    "org.jspecify..",
+                    "java..");
+
+    /** Gateways without Micrometer must be able to load all other classes. */
+    @ArchTest
+    static final ArchRule MICROMETER_IS_OPTIONAL = noClasses()
+            .that()
+            .doNotBelongToAnyOf(RollcallMetrics.class)
+            .should()
+            .dependOnClassesThat()
+            .belongToAnyOf(RollcallMetrics.class);
+
+    @ArchTest
+    static final ArchRule BALANCING_IS_PURE = classes()
+            .that()
+            .resideInAPackage("..registry.balance..")
+            .should()
+            .onlyDependOnClassesThat()
+            .resideInAnyPackage("..registry.balance..", "org.apiguardian.api", "org.jspecify..", "java..");
+}
