@@ -4,12 +4,12 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
-import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import dev.rollcall.registry.fixture.MainClassesOnly;
 
-@AnalyzeClasses(packages = "dev.rollcall.registry", importOptions = DoNotIncludeTests.class)
+@AnalyzeClasses(packages = "dev.rollcall.registry", importOptions = MainClassesOnly.class)
 class RegistryRulesTest {
     /** Applications embed this jar, so it depends on Vert.x and one small library only. */
     @ArchTest

@@ -9,10 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import dev.rollcall.registry.fixture.MainClassesOnly;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.TableSnapshot;
 import io.vertx.core.Handler;
@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
 /**
  * Checks the dependency rules between the packages of the agent process. Those between modules are in their {@code pom.xml}.
  */
-@AnalyzeClasses(packages = "dev.rollcall", importOptions = ImportOption.DoNotIncludeTests.class)
+@AnalyzeClasses(packages = "dev.rollcall", importOptions = MainClassesOnly.class)
 class AgentRulesTest {
     private static final String AGENT = "dev.rollcall.agent.";
 

@@ -3,13 +3,13 @@ package dev.rollcall.agent.bench;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
-import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import dev.rollcall.registry.fixture.MainClassesOnly;
 
 /** Checks the dependency rules of the benchmarks. */
-@AnalyzeClasses(packages = "dev.rollcall.agent.bench", importOptions = ImportOption.DoNotIncludeTests.class)
+@AnalyzeClasses(packages = "dev.rollcall.agent.bench", importOptions = MainClassesOnly.class)
 class BenchRulesTest {
     @ArchTest
     static final ArchRule NO_PACKAGE_CYCLES =

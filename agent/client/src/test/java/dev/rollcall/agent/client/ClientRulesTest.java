@@ -3,13 +3,13 @@ package dev.rollcall.agent.client;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
-import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import dev.rollcall.registry.fixture.MainClassesOnly;
 
 /** Checks the dependency rules of the client. */
-@AnalyzeClasses(packages = "dev.rollcall.agent", importOptions = ImportOption.DoNotIncludeTests.class)
+@AnalyzeClasses(packages = "dev.rollcall.agent", importOptions = MainClassesOnly.class)
 class ClientRulesTest {
     @ArchTest
     static final ArchRule NO_PACKAGE_CYCLES =

@@ -3,12 +3,12 @@ package dev.rollcall.registry.resolver;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
-import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import dev.rollcall.registry.fixture.MainClassesOnly;
 
-@AnalyzeClasses(packages = "dev.rollcall.registry", importOptions = DoNotIncludeTests.class)
+@AnalyzeClasses(packages = "dev.rollcall.registry", importOptions = MainClassesOnly.class)
 class ResolverRulesTest {
     @ArchTest
     static final ArchRule DEPENDS_ONLY_ON_VERTX = classes()
