@@ -312,7 +312,11 @@ final class SimNode {
         for (int i = 0; i < batch && !inbox.isEmpty(); i++) {
             Input input = inbox.removeFirst();
             simulation.trace().step(id(), input.what, input.detail, input.digest);
+            boolean led = running.softState().role() == Role.LEADER;
             input.action.accept(running);
+            if (led && running.softState().role() != Role.LEADER) {
+                snapshots.steppedDown(running);
+            }
         }
         running.flush();
         check(running);

@@ -2,9 +2,13 @@ package dev.rollcall.raft.sim;
 
 import dev.rollcall.raft.core.Message;
 import dev.rollcall.raft.core.SnapshotMeta;
+import dev.rollcall.raft.driver.RaftDriver;
 import dev.rollcall.raft.driver.SnapshotStore;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +20,7 @@ final class SimSnapshots implements SnapshotStore {
     private final SimNode node;
     private final Simulation simulation;
     private final SplittableRandom random;
+    private final List<Consumer<RaftDriver>> reading = new ArrayList<>();
     private byte @Nullable [] copy;
     private @Nullable SnapshotMeta incoming;
     private byte[] received = new byte[0];
@@ -45,6 +50,7 @@ final class SimSnapshots implements SnapshotStore {
     void crash() {
         generation++;
         copy = null;
+        reading.clear();
         if (verified) {
             simulation.coverage().count(Counter.SNAPSHOT_SWITCHES_LOST);
         }
@@ -99,10 +105,23 @@ final class SimSnapshots implements SnapshotStore {
         if (bytes == null) {
             throw new IllegalStateException("node " + node.id() + " reads a snapshot that it has released");
         }
+        Consumer<RaftDriver> read =
+                d -> d.snapshotRead(to, meta, offset, Arrays.copyOfRange(bytes, (int) offset, (int) offset + length));
+        reading.add(read);
         later(100 + random.nextInt(unreliable ? 100_000 : 2_000), () -> {
-            byte[] chunk = Arrays.copyOfRange(bytes, (int) offset, (int) offset + length);
-            node.input("chunk read", offset, d -> d.snapshotRead(to, meta, offset, chunk));
+            if (reading.remove(read)) {
+                node.input("chunk read", offset, read);
+            }
         });
+    }
+
+    /**
+     * Completes all reads in the batch in which the leader stepped down, before the flush ends its transfers. Random
+     * delays hit that moment once in thousands of seeds.
+     */
+    void steppedDown(RaftDriver driver) {
+        reading.forEach(read -> read.accept(driver));
+        reading.clear();
     }
 
     @Override
