@@ -288,6 +288,8 @@ class HistoryTest {
         }
         store.losingResponses(false);
         Await.value(one.stop());
+        // A candidate whose response and revocation were both lost holds the recorder's key until its lease expires.
+        store.leases().forEach(store::expire);
         Await.until("all are recorded", () -> readAll("orders", 1_000).size() >= expected.size());
         awaitQuiet();
         List<String> recorded = new ArrayList<>();
