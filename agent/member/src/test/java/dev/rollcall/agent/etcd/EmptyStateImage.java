@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /** The content of an empty state file. */
-public final class EmptyStateImage implements StateImage {
+public class EmptyStateImage implements StateImage {
     @Override
     public StateMeta meta() {
         return StateMeta.EMPTY;

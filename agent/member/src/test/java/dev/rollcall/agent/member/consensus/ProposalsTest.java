@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.member.api.MemberInfo;
+import dev.rollcall.agent.member.IdleMemberInfo;
 import dev.rollcall.agent.peer.PeerCalls;
 import dev.rollcall.agent.peer.message.Forward;
 import dev.rollcall.agent.peer.message.ForwardRefusal;
@@ -416,55 +416,15 @@ class ProposalsTest {
     }
 
     /** A member with {@link #backlog} unapplied entries. */
-    private final class TestInfo implements MemberInfo {
-        @Override
-        public long clusterId() {
-            return 1;
-        }
-
+    private final class TestInfo extends IdleMemberInfo {
         @Override
         public long memberId() {
             return SELF;
         }
 
         @Override
-        public SoftState soft() {
-            return new SoftState(0, 0, Role.FOLLOWER);
-        }
-
-        @Override
         public long commitIndex() {
             return backlog;
-        }
-
-        @Override
-        public long appliedIndex() {
-            return 0;
-        }
-
-        @Override
-        public long dbSizeBytes() {
-            return 1;
-        }
-
-        @Override
-        public long dbSizeInUseBytes() {
-            return 1;
-        }
-
-        @Override
-        public long dbSizeQuotaBytes() {
-            return 1;
-        }
-
-        @Override
-        public long indexQuotaBytes() {
-            return Long.MAX_VALUE;
-        }
-
-        @Override
-        public boolean shortOfSpace() {
-            return false;
         }
     }
 }

@@ -3,15 +3,11 @@ package dev.rollcall.agent.member.membership;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import dev.rollcall.agent.etcd.EmptyStateImage;
+import dev.rollcall.agent.member.IdleMemberInfo;
 import dev.rollcall.agent.member.api.MemberInfo;
-import dev.rollcall.raft.core.Role;
-import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.apply.StateImage;
-import dev.rollcall.storage.member.MemberRow;
-import dev.rollcall.storage.row.AlarmRow;
-import dev.rollcall.storage.row.AuthRow;
 import dev.rollcall.storage.row.KvRow;
-import dev.rollcall.storage.row.LeaseRow;
 import dev.rollcall.storage.row.StateMeta;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,30 +75,10 @@ class StartupProgressTest {
     }
 
     private static StateImage image(long revision) {
-        return new StateImage() {
+        return new EmptyStateImage() {
             @Override
             public StateMeta meta() {
                 return new StateMeta(7, 1, revision, 0, 0);
-            }
-
-            @Override
-            public List<LeaseRow> leases() {
-                return List.of();
-            }
-
-            @Override
-            public List<AlarmRow> alarms() {
-                return List.of();
-            }
-
-            @Override
-            public List<MemberRow> members() {
-                return List.of();
-            }
-
-            @Override
-            public List<AuthRow> auth() {
-                return List.of();
             }
 
             @Override
@@ -117,25 +93,10 @@ class StartupProgressTest {
     }
 
     private MemberInfo info() {
-        return new MemberInfo() {
+        return new IdleMemberInfo() {
             @Override
             public @Nullable String arriving() {
                 return arriving;
-            }
-
-            @Override
-            public long clusterId() {
-                return 1;
-            }
-
-            @Override
-            public long memberId() {
-                return 1;
-            }
-
-            @Override
-            public SoftState soft() {
-                return new SoftState(1, 0, Role.FOLLOWER);
             }
 
             @Override
@@ -146,31 +107,6 @@ class StartupProgressTest {
             @Override
             public long appliedIndex() {
                 return applied;
-            }
-
-            @Override
-            public long dbSizeBytes() {
-                return 1;
-            }
-
-            @Override
-            public long dbSizeInUseBytes() {
-                return 1;
-            }
-
-            @Override
-            public long dbSizeQuotaBytes() {
-                return 1;
-            }
-
-            @Override
-            public long indexQuotaBytes() {
-                return Long.MAX_VALUE;
-            }
-
-            @Override
-            public boolean shortOfSpace() {
-                return false;
             }
         };
     }

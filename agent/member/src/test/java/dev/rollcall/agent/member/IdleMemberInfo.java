@@ -1,0 +1,58 @@
+package dev.rollcall.agent.member;
+
+import dev.rollcall.agent.member.api.MemberInfo;
+import dev.rollcall.raft.core.Role;
+import dev.rollcall.raft.core.SoftState;
+
+/** A follower without a leader or entries. Tests override what they vary. */
+public class IdleMemberInfo implements MemberInfo {
+    @Override
+    public long clusterId() {
+        return 1;
+    }
+
+    @Override
+    public long memberId() {
+        return 1;
+    }
+
+    @Override
+    public SoftState soft() {
+        return new SoftState(0, 0, Role.FOLLOWER);
+    }
+
+    @Override
+    public long commitIndex() {
+        return 0;
+    }
+
+    @Override
+    public long appliedIndex() {
+        return 0;
+    }
+
+    @Override
+    public long dbSizeBytes() {
+        return 1;
+    }
+
+    @Override
+    public long dbSizeInUseBytes() {
+        return 1;
+    }
+
+    @Override
+    public long dbSizeQuotaBytes() {
+        return 1;
+    }
+
+    @Override
+    public long indexQuotaBytes() {
+        return Long.MAX_VALUE;
+    }
+
+    @Override
+    public boolean shortOfSpace() {
+        return false;
+    }
+}
