@@ -75,6 +75,8 @@ END {
         # The parallel collector is no faster and never returns its young generation. G1 needs more CPU time and memory.
         if (heap <= mib) add("+UseSerialGC -ShrinkHeapInSteps")
         if (voter && names !~ /NewSize|NewRatio/) add("NewSize=5m MaxNewSize=" size(max(8, min(heap / 6, 144))))
+        # A full endpoint table must fit into the old generation. Otherwise each collection is a full one.
+        if (!voter && heap <= 80 && names !~ /NewSize|NewRatio/) add("MaxNewSize=" size(max(4, heap / 7)))
         # A load caches each log entry, event and value for about a second. Survivor spaces with room for them keep this
         # garbage out of the old generation. A small heap has no room to spare for them.
         if (voter && heap >= 64) add("SurvivorRatio=3 TargetSurvivorRatio=90 MaxTenuringThreshold=2")

@@ -45,6 +45,7 @@ class JvmOptionsIT {
         assertFlag("MaxNewSize", 2L << 30, voter("_JAVA_OPTIONS", "-Xmn2g"));
         String client = outputOf(Map.of("JDK_JAVA_OPTIONS", "-XX:MaxHeapSize=24m" + QUIET), "--join=n1:1");
         assertFlag("MaxHeapSize", 24L << 20, client);
+        assertFlag("MaxNewSize", 4L << 20, client);
     }
 
     @Test
