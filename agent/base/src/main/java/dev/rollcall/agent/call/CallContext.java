@@ -8,8 +8,10 @@ import org.jspecify.annotations.Nullable;
  * @param requireLeader metadata {@code hasleader: true}: fail instead of waiting if there is no leader
  * @param timeoutMs time until the client's deadline; 0 if there is none
  * @param cancellation tells when the client no longer waits
+ * @param maxResponseBytes a larger response from another process is refused before it takes memory
  */
-public record CallContext(Caller caller, boolean requireLeader, long timeoutMs, Cancellation cancellation) {
+public record CallContext(
+        Caller caller, boolean requireLeader, long timeoutMs, Cancellation cancellation, int maxResponseBytes) {
     /** Metadata key of {@link #requireLeader}. */
     public static final String REQUIRE_LEADER_KEY = "hasleader";
     /**
@@ -22,6 +24,11 @@ public record CallContext(Caller caller, boolean requireLeader, long timeoutMs, 
 
     /** Context of calls by this process itself. */
     public static final CallContext INTERNAL = internal(false, 0);
+
+    /** Context of a call whose response only the limits of the client restrict. */
+    public CallContext(Caller caller, boolean requireLeader, long timeoutMs, Cancellation cancellation) {
+        this(caller, requireLeader, timeoutMs, cancellation, Integer.MAX_VALUE);
+    }
 
     /** Context of a call that cannot be cancelled. */
     public CallContext(Caller caller, boolean requireLeader, long timeoutMs) {
@@ -69,6 +76,16 @@ public record CallContext(Caller caller, boolean requireLeader, long timeoutMs, 
     /** Context of a call by this process itself with a deadline. */
     public static CallContext internal(boolean requireLeader, long timeoutMs) {
         return new CallContext(Caller.AGENT, requireLeader, timeoutMs);
+    }
+
+    /** Returns this context for another caller. */
+    public CallContext withCaller(Caller other) {
+        return new CallContext(other, requireLeader, timeoutMs, cancellation, maxResponseBytes);
+    }
+
+    /** Returns this context with another {@link #maxResponseBytes}. */
+    public CallContext withMaxResponseBytes(int bytes) {
+        return new CallContext(caller, requireLeader, timeoutMs, cancellation, bytes);
     }
 
     /** Whether this process itself made the call. */

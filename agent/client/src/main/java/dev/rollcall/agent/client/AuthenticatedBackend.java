@@ -88,7 +88,7 @@ public final class AuthenticatedBackend implements Backend {
     }
 
     private static CallContext with(@Nullable String token, CallContext context) {
-        return new CallContext(context.caller().withToken(token), context.requireLeader(), context.timeoutMs());
+        return context.withCaller(context.caller().withToken(token));
     }
 
     /** Gets a new token, unless another call has replaced the refused one. Concurrent calls share a login. */

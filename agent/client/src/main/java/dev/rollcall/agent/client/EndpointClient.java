@@ -200,7 +200,8 @@ public final class EndpointClient implements Backend {
                     // A write has been applied when its response arrives, so it must not be reported as refused.
                     EtcdError refusal =
                             method.kind() == EtcdMethod.Kind.WRITE ? EtcdError.TIMEOUT : EtcdError.TOO_MANY_REQUESTS;
-                    GrpcCall call = new GrpcCall(request, memory, options.maxMessageBytes(), refusal);
+                    int maxBytes = Math.min(options.maxMessageBytes(), context.maxResponseBytes());
+                    GrpcCall call = new GrpcCall(request, memory, maxBytes, refusal);
                     if (context.requireLeader()) {
                         call.putHeader(CallContext.REQUIRE_LEADER_KEY, "true");
                     }

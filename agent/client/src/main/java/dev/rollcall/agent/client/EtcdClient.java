@@ -154,7 +154,11 @@ public final class EtcdClient implements Backend {
 
     /** Sends any unary request, for example a transaction. */
     public <T> Future<T> call(EtcdMethod method, Message request, Parser<T> parser) {
-        return onLoop(() -> backend.unary(method, request.toByteArray(), CallContext.INTERNAL)
+        return call(method, request, parser, CallContext.INTERNAL);
+    }
+
+    <T> Future<T> call(EtcdMethod method, Message request, Parser<T> parser, CallContext context) {
+        return onLoop(() -> backend.unary(method, request.toByteArray(), context)
                 .compose(response -> {
                     try {
                         return Future.succeededFuture(parser.parseFrom(response));

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.client;
 
 import dev.rollcall.agent.base.GrpcStatus;
+import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
@@ -18,6 +19,10 @@ public final class RangeScan {
     private static final int FIRST_PAGE_KEYS = 256;
     private static final int MAX_PAGE_KEYS = 1_000;
     static final int PAGE_BYTES = 512 << 10;
+
+    /** Many small values can be followed by large ones. Their page is in memory twice, as a message and parsed. */
+    private static final CallContext SEVERAL_KEYS = CallContext.INTERNAL.withMaxResponseBytes((int)
+            Math.max(2 * PAGE_BYTES, Math.min(Runtime.getRuntime().maxMemory() / 32, 8 * PAGE_BYTES)));
 
     private final EtcdClient client;
     private final boolean omitsLargeValues;
@@ -46,7 +51,8 @@ public final class RangeScan {
 
     /** Reads one page. It has fewer keys than the limit of the request if they are too large. */
     public Future<RangeResponse> page(RangeRequest request) {
-        return client.call(EtcdMethod.RANGE, request, RangeResponse.parser())
+        CallContext context = request.getLimit() > 1 ? SEVERAL_KEYS : CallContext.INTERNAL;
+        return client.call(EtcdMethod.RANGE, request, RangeResponse.parser(), context)
                 .map(RangeScan::shortened)
                 .recover(cause -> {
                     if (cause instanceof EtcdException error

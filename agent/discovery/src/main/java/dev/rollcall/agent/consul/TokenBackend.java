@@ -17,10 +17,7 @@ import io.vertx.core.Future;
 public record TokenBackend(Backend backend, String token) implements Backend {
 
     private CallContext with(CallContext context) {
-        return new CallContext(
-                new Caller(Caller.Kind.CLIENT, "Consul API", token, null),
-                context.requireLeader(),
-                context.timeoutMs());
+        return context.withCaller(new Caller(Caller.Kind.CLIENT, "Consul API", token, null));
     }
 
     @Override

@@ -40,11 +40,12 @@ import org.junit.jupiter.api.Test;
 class EtcdKeyValueTest {
     private final ApiFixture server = new ApiFixture();
     private final MemoryBackend backend = new MemoryBackend();
+    private Upstream upstream;
     private EtcdKeyValue store;
 
     @BeforeEach
     void connect() {
-        Upstream upstream = new Upstream(
+        upstream = new Upstream(
                 server.vertx(),
                 List.of(ServerFixture.endpoint(server.serve(backend))),
                 ClientOptions.DEFAULT,
@@ -127,13 +128,36 @@ class EtcdKeyValueTest {
         fill(100);
         put("p/0000", "x".repeat(20_000));
         ClientOptions small = new ClientOptions(2_000, 7_000, 10_000, 100, 500, 3_000, 4_000);
-        Upstream upstream = new Upstream(
+        Upstream limited = new Upstream(
                 server.vertx(), List.of(ServerFixture.endpoint(server.serve(backend))), small, new Random(1));
-        server.closeLater(upstream::close);
+        server.closeLater(limited::close);
         List<List<KeyValue.Pair>> pages = new CopyOnWriteArrayList<>();
-        ServerFixture.await(storeOn(upstream).scan("p/", false, pages::add));
+        ServerFixture.await(storeOn(limited).scan("p/", false, pages::add));
         assertEquals(List.of(1, 4, 16, 64, 15), pages.stream().map(List::size).toList());
         assertEquals(new KeyValue.Pair("p/0000", "", 2, 3, 0), pages.get(0).get(0));
+    }
+
+    @Test
+    void receivesNoLargePageWhereLargeValuesFollowSmallOnes() {
+        fill(300);
+        for (int i = 0; i < 40; i++) {
+            put("p/large" + i, "x".repeat(150_000));
+        }
+        List<Integer> received = new CopyOnWriteArrayList<>();
+        Backend measured = new Backend() {
+            @Override
+            public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
+                return upstream.unary(method, request, context).onSuccess(response -> received.add(response.length));
+            }
+
+            @Override
+            public StreamCall open(EtcdMethod method, CallContext context, StreamSink sink) {
+                return upstream.open(method, context, sink);
+            }
+        };
+        assertEquals(
+                340, ServerFixture.await(storeOn(measured).list("p/")).pairs().size());
+        assertTrue(received.stream().allMatch(bytes -> bytes <= 4 << 20), received::toString);
     }
 
     @Test

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.http.discovery;
 
 import dev.rollcall.agent.catalog.Catalog;
+import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.Parameters;
 import dev.rollcall.agent.http.Problem;
 import dev.rollcall.agent.http.body.RejectedException;
@@ -23,8 +24,11 @@ final class AgentHandlers {
     private final LocalServices services;
     private final AgentView agent;
     private final Catalog catalog;
+    private final ListResponses responses;
 
-    AgentHandlers(LocalServices services, AgentView agent, Catalog catalog) {
+    /** @param responses without a limit of its own */
+    AgentHandlers(LocalServices services, AgentView agent, Catalog catalog, ListResponses responses) {
+        this.responses = responses;
         this.services = services;
         this.agent = agent;
         this.catalog = catalog;
@@ -32,13 +36,12 @@ final class AgentHandlers {
 
     void show(RoutingContext context) {
         services.list()
-                .onSuccess(local -> DiscoveryRoutes.json(
-                        context,
-                        ResponseBodies.agent(
-                                agent,
-                                catalog.status(),
-                                services.checkProblems().current(),
-                                local)))
+                .onSuccess(local -> {
+                    ListBody<?> body = ResponseBodies.agent(
+                            agent, catalog.status(), services.checkProblems().current(), local);
+                    DiscoveryRoutes.jsonHead(context);
+                    responses.send(context, body.parts("", ""));
+                })
                 .onFailure(context::fail);
     }
 

@@ -75,7 +75,7 @@ public final class DiscoveryRoutes {
     private final Limits limits;
     private final AtomicInteger streams = new AtomicInteger();
     private final ListResponses lists;
-    /** Responses about one service or the names of all, which only the client port limits. */
+    /** Responses about one service, this agent or the names of all services, which only the client port limits. */
     private final ListResponses lookups = new ListResponses(Long.MAX_VALUE);
     /** Bodies are short enough to count as part of their connection. */
     private final BodyReader bodies = new BodyReader(new BodyMemory(Long.MAX_VALUE), AgentHandlers.MAX_BODY_BYTES);
@@ -97,7 +97,7 @@ public final class DiscoveryRoutes {
         this.losses = new LossConfirmationHandler(registry.table()::confirmLosses);
         this.catalog = catalog;
         this.dns = dns;
-        this.agent = new AgentHandlers(registry.services(), agent, catalog);
+        this.agent = new AgentHandlers(registry.services(), agent, catalog, lookups);
         this.limits = limits;
         this.lists = new ListResponses(limits.lists());
     }

@@ -118,14 +118,12 @@ final class ResponseBodies {
     }
 
     /** @param checkProblem why the agent cannot run health checks; null if it can */
-    static JsonObject agent(
+    static ListBody<LocalService> agent(
             AgentView agent,
             CatalogStatus catalog,
             ProbeProblems.@Nullable Current checkProblem,
             List<LocalService> services) {
-        JsonArray array = new JsonArray();
-        services.forEach(service -> array.add(localService(service)));
-        return new JsonObject()
+        JsonObject head = new JsonObject()
                 .put("id", agent.id())
                 .put("role", agent.role())
                 .put("upstream", agent.upstream().get())
@@ -136,8 +134,8 @@ final class ResponseBodies {
                                 .put("state", catalog.state().text())
                                 .put("instances", catalog.instances())
                                 .put("bytes", catalog.bytes())
-                                .put("problem", catalog.problem()))
-                .put("services", array);
+                                .put("problem", catalog.problem()));
+        return new ListBody<>(head, "services", services, ResponseBodies::localService);
     }
 
     static JsonObject drained(List<LocalService> services) {
