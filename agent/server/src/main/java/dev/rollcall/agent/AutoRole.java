@@ -1,6 +1,5 @@
 package dev.rollcall.agent;
 
-import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
@@ -20,6 +19,7 @@ import dev.rollcall.agent.member.autopilot.MissingVote;
 import dev.rollcall.agent.member.membership.StartupProgress;
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.net.HostAddress;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;

@@ -1,5 +1,6 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.base.Booleans;
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.config.flags.RestoreFlags;
 import dev.rollcall.agent.member.api.StartException;
@@ -124,10 +125,11 @@ final class SnapshotFiles {
         /** Removes a switch from the flags and returns whether it is on. */
         boolean takeSwitch(String name) throws UsageException {
             String value = Objects.requireNonNullElse(flags.remove(name), "false");
-            if (!value.matches("(?i)t(rue)?|1|f(alse)?|0")) {
+            Boolean on = Booleans.parse(value);
+            if (on == null) {
                 throw new UsageException("--" + name + ": '" + value + "' is neither true nor false");
             }
-            return value.matches("(?i)t(rue)?|1");
+            return on;
         }
 
         /** Removes the flags that change the revision and returns by how much it is increased. */

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.check;
 
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -79,14 +80,15 @@ final class GrpcHealthRequest {
         if (grpcStatus == null) {
             return new CheckResult(Outcome.FAIL, "no gRPC response (HTTP " + httpStatus + ")");
         }
-        return switch (grpcStatus) {
-            case "0" -> {
+        return switch (grpcStatus.matches("\\d{1,2}") ? Integer.parseInt(grpcStatus) : GrpcStatus.UNKNOWN) {
+            case 0 -> {
                 int status = servingStatus(body);
                 String name = status >= 0 && status < STATUSES.length ? STATUSES[status] : "status " + status;
                 yield new CheckResult(status == SERVING ? Outcome.PASS : Outcome.FAIL, name);
             }
-            case "5" -> new CheckResult(Outcome.FAIL, "the server does not know the service");
-            case "12" -> new CheckResult(Outcome.FAIL, "the server does not implement grpc.health.v1.Health");
+            case GrpcStatus.NOT_FOUND -> new CheckResult(Outcome.FAIL, "the server does not know the service");
+            case GrpcStatus.UNIMPLEMENTED ->
+                new CheckResult(Outcome.FAIL, "the server does not implement grpc.health.v1.Health");
             default -> new CheckResult(Outcome.FAIL, "gRPC status " + grpcStatus);
         };
     }

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.port;
 
+import dev.rollcall.net.GrpcStatus;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.Consumer;
@@ -200,6 +201,6 @@ public interface KeyValue {
 
     private <T> Future<T> unimplemented(String method) {
         return Future.failedFuture(new KeyValueException(
-                KeyValueException.UNIMPLEMENTED, getClass().getName() + " does not implement KeyValue." + method));
+                GrpcStatus.UNIMPLEMENTED, getClass().getName() + " does not implement KeyValue." + method));
     }
 }

@@ -1,14 +1,10 @@
 package dev.rollcall.registry.port;
 
+import dev.rollcall.net.GrpcStatus;
 import org.jspecify.annotations.Nullable;
 
 /** Thrown if the store rejects or cannot serve a call of {@link KeyValue}. */
 public final class KeyValueException extends RuntimeException {
-    static final int UNIMPLEMENTED = 12;
-
-    private static final int NOT_FOUND = 5;
-    private static final int OUT_OF_RANGE = 11;
-
     private final int code;
 
     /**
@@ -32,16 +28,16 @@ public final class KeyValueException extends RuntimeException {
 
     /** Whether the requested revision is compacted, or higher than the current one because the store was restored. */
     public boolean isCompacted() {
-        return code == OUT_OF_RANGE;
+        return code == GrpcStatus.OUT_OF_RANGE;
     }
 
     /** Whether the lease of the call does not exist. */
     public boolean isLeaseNotFound() {
-        return code == NOT_FOUND;
+        return code == GrpcStatus.NOT_FOUND;
     }
 
     /** Whether the store does not implement an optional method. */
     public boolean isUnimplemented() {
-        return code == UNIMPLEMENTED;
+        return code == GrpcStatus.UNIMPLEMENTED;
     }
 }

@@ -83,6 +83,7 @@ final class HealthRoutes {
             return;
         }
         Set<String> excluded = Set.copyOf(context.queryParam("exclude"));
+        // As in etcd, any other spelling means false.
         boolean serializable = context.queryParam("serializable").contains("true");
         Future<Void> healthy = source.holdsStore()
                 ? noAlarm(excluded)

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.base;
 
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

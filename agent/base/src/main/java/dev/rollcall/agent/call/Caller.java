@@ -7,7 +7,8 @@ import io.vertx.core.http.HttpServerRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who makes a request. This is the only class that reads tokens and certificates from requests; the store verifies them.
+ * Who makes a request. This is the only class that reads tokens from requests, and that decides whether the name in the
+ * connection's certificate counts. The store verifies both.
  *
  * @param address where the request comes from, for logs
  * @param token null if the request has none

@@ -13,6 +13,7 @@ import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.Upstream;
 import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.StatusRequest;
@@ -30,7 +31,6 @@ import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -46,11 +46,8 @@ final class BlockingEtcdClient implements AutoCloseable {
 
     private static final long CLOSE_TIMEOUT_MS = 2_000;
 
-    /** UNKNOWN and UNIMPLEMENTED, which another server of HTTP/2 causes. */
-    private static final Set<Integer> OTHER_SERVER = Set.of(2, 12);
-
-    /** Reasons for which no program has responded at an endpoint. */
-    private static final Pattern SILENCE = Pattern.compile("[^;,]*(refused|timed out|no route|resolve)");
+    /** Codes that another server of HTTP/2 causes. */
+    private static final Set<Integer> OTHER_SERVER = Set.of(GrpcStatus.UNKNOWN, GrpcStatus.UNIMPLEMENTED);
 
     private final Vertx vertx = Vertx.vertx(new VertxOptions()
             .setEventLoopPoolSize(1)
@@ -143,8 +140,10 @@ final class BlockingEtcdClient implements AutoCloseable {
                     error.text() + ": authentication is enabled: give the certificate of a user with --cert and --key,"
                             + " or use etcdctl --user"));
         }
+        boolean foreign = EtcdError.of(error) == null;
         List<Endpoint> doubtful = tried.stream()
-                .filter(endpoint -> mayBeOtherProgram(endpoint, error))
+                .filter(endpoint ->
+                        foreign && (OTHER_SERVER.contains(error.code()) || upstream.failedHandshake(endpoint)))
                 .toList();
         return loop.executeBlocking(
                 () -> {
@@ -155,14 +154,6 @@ final class BlockingEtcdClient implements AutoCloseable {
                     throw problems.isEmpty() ? error : new EtcdException(error.code(), problems);
                 },
                 false);
-    }
-
-    /** An error of a connection names its endpoint. */
-    private static boolean mayBeOtherProgram(Endpoint endpoint, EtcdException error) {
-        int at = error.text().indexOf(endpoint + ": ");
-        return at < 0
-                ? OTHER_SERVER.contains(error.code()) && !error.text().startsWith("etcdserver:")
-                : !SILENCE.matcher(error.text().substring(at)).lookingAt();
     }
 
     @Override

@@ -12,7 +12,8 @@ import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.WatchResponse;
 import io.vertx.core.Future;
-import java.util.List;
+import java.util.EnumSet;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.apiguardian.api.API;
@@ -28,8 +29,8 @@ public final class AuthenticatedBackend implements Backend {
     private static final Logger log = LoggerFactory.getLogger(AuthenticatedBackend.class);
 
     /** Errors that a new token can resolve. */
-    private static final List<String> LOGIN_REQUIRED = List.of(
-            EtcdError.USER_EMPTY.text(), EtcdError.INVALID_AUTH_TOKEN.text(), EtcdError.AUTH_OLD_REVISION.text());
+    private static final Set<EtcdError> LOGIN_REQUIRED =
+            EnumSet.of(EtcdError.USER_EMPTY, EtcdError.INVALID_AUTH_TOKEN, EtcdError.AUTH_OLD_REVISION);
 
     private final Backend backend;
     private final String user;
@@ -82,7 +83,7 @@ public final class AuthenticatedBackend implements Backend {
     public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
         String used = token.get();
         return backend.unary(method, request, with(used, context))
-                .recover(failure -> failure instanceof EtcdException error && LOGIN_REQUIRED.contains(error.text())
+                .recover(failure -> LOGIN_REQUIRED.contains(EtcdError.of(failure))
                         ? logIn(used, context).compose(now -> backend.unary(method, request, with(now, context)))
                         : Future.failedFuture(failure));
     }
@@ -143,9 +144,9 @@ public final class AuthenticatedBackend implements Backend {
         return backend.open(method, with(used, context), new RefusalObserver(method, used, context, sink));
     }
 
-    /** Whether a new token can resolve the refusal of a stream or a watch. */
+    /** Whether a new token can resolve the refusal of a stream or a watch. That of a watch has no code, only this text. */
     static boolean needsLogin(String reason) {
-        return LOGIN_REQUIRED.stream().anyMatch(reason::endsWith);
+        return LOGIN_REQUIRED.stream().map(EtcdError::text).anyMatch(reason::endsWith);
     }
 
     /** Logs in when a stream is refused, so that its caller succeeds when it opens the stream again. */

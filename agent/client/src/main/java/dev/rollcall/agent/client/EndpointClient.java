@@ -1,11 +1,11 @@
 package dev.rollcall.agent.client;
 
-import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Context;
@@ -48,6 +48,7 @@ public final class EndpointClient implements Backend {
     private final EndpointConnector connector;
     private final AtomicInteger pendingCalls = new AtomicInteger();
     private final AtomicInteger streams = new AtomicInteger();
+    private volatile boolean failedHandshake;
     private volatile @Nullable ConnectionGate gate;
     private volatile long lastResponseNanos = System.nanoTime();
     private volatile boolean streamResponseExpected;
@@ -225,8 +226,12 @@ public final class EndpointClient implements Backend {
      * @param cancel releases a stream that became available too late
      */
     private <T> Future<T> withConnectTimeout(Future<T> request, Consumer<T> cancel) {
-        Future<T> opened =
-                request.recover(cause -> Future.failedFuture(new UnsentException(TransportErrors.reason(cause))));
+        Future<T> opened = request.transform((ready, cause) -> {
+            failedHandshake = cause != null && !TransportErrors.isSilence(cause);
+            return cause == null
+                    ? Future.succeededFuture(ready)
+                    : Future.failedFuture(new UnsentException(TransportErrors.reason(cause)));
+        });
         if (opened.isComplete()) {
             return opened;
         }
@@ -284,6 +289,11 @@ public final class EndpointClient implements Backend {
             cancellations = 0;
         }
         return ++cancellations <= MAX_CANCELLATIONS;
+    }
+
+    /** Whether a program accepted the last connection, but the handshake failed. */
+    boolean failedHandshake() {
+        return failedHandshake;
     }
 
     void addPendingCalls(int change) {

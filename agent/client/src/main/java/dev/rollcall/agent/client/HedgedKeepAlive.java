@@ -1,9 +1,9 @@
 package dev.rollcall.agent.client;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.LeaseKeepAliveRequest;

@@ -1,12 +1,12 @@
 package dev.rollcall.agent.client;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.WatchCancelRequest;
 import dev.rollcall.storage.api.WatchRequest;

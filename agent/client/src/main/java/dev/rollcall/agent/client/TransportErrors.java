@@ -1,7 +1,7 @@
 package dev.rollcall.agent.client;
 
-import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
 import io.netty.channel.ConnectTimeoutException;
 import io.vertx.core.MultiMap;
@@ -9,7 +9,9 @@ import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpClosedException;
 import io.vertx.core.http.StreamResetException;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.NoRouteToHostException;
+import java.net.UnknownHostException;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -59,6 +61,13 @@ final class TransportErrors {
         return cause instanceof HttpClosedException
                 || cause instanceof StreamResetException
                 || cause instanceof IOException;
+    }
+
+    /** Whether no program has accepted the connection. */
+    static boolean isSilence(Throwable cause) {
+        return cause instanceof ConnectException
+                || cause instanceof NoRouteToHostException
+                || cause instanceof UnknownHostException;
     }
 
     /** A short, readable reason. */

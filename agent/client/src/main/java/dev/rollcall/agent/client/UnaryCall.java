@@ -1,6 +1,6 @@
 package dev.rollcall.agent.client;
 
-import dev.rollcall.agent.base.GrpcStatus;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Future;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.client;
 
-import dev.rollcall.agent.base.GrpcStatus;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
 
 /** A call that certainly had no effect, so that even a write can be retried at another endpoint. */

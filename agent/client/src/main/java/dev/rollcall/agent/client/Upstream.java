@@ -1,11 +1,11 @@
 package dev.rollcall.agent.client;
 
-import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Context;
@@ -252,6 +252,12 @@ public final class Upstream implements Backend {
      */
     public Backend to(Endpoint endpoint) {
         return client(endpoint);
+    }
+
+    /** Whether a program accepted the last connection to an endpoint, but the handshake failed. */
+    @API(status = API.Status.INTERNAL)
+    public boolean failedHandshake(Endpoint endpoint) {
+        return client(endpoint).failedHandshake();
     }
 
     /** Closes all connections. */

@@ -12,27 +12,16 @@ import io.vertx.core.Future;
  * Sends the calls of a request with the token of its client.
  *
  * @param backend the store
- * @param token a token of the store
+ * @param caller has a token of the store
  */
-public record TokenBackend(Backend backend, String token) implements Backend {
-
-    private CallContext with(CallContext context) {
-        return context.withCaller(new Caller(Caller.Kind.CLIENT, "Consul API", token, null));
-    }
-
+public record TokenBackend(Backend backend, Caller caller) implements Backend {
     @Override
     public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
-        return backend.unary(method, request, with(context));
+        return backend.unary(method, request, context.withCaller(caller));
     }
 
     @Override
     public StreamCall open(EtcdMethod method, CallContext context, StreamSink sink) {
-        return backend.open(method, with(context), sink);
-    }
-
-    /** Without the token, which must not appear in logs. */
-    @Override
-    public String toString() {
-        return "TokenBackend";
+        return backend.open(method, context.withCaller(caller), sink);
     }
 }

@@ -2,13 +2,13 @@ package dev.rollcall.agent.keyvalue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.EtcdSource;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.client.RangeScan;
 import dev.rollcall.agent.store.StoreIds;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.net.store.HistoryLostException;
 import dev.rollcall.net.store.KeySource;
 import dev.rollcall.registry.port.KeyValue;

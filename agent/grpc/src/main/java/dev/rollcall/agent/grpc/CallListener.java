@@ -1,6 +1,6 @@
 package dev.rollcall.agent.grpc;
 
-import dev.rollcall.agent.base.GrpcStatus;
+import dev.rollcall.net.GrpcStatus;
 
 /**
  * Receives the request messages and lifecycle events of one gRPC call. Runs on the event loop of the call's connection,

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.grpc;
 
-import dev.rollcall.agent.base.GrpcStatus;
+import dev.rollcall.net.GrpcStatus;
 
 /**
  * The call handler of a gRPC server, with its message size limit and overload status.

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.grpc;
 
-import dev.rollcall.agent.base.GrpcStatus;
+import dev.rollcall.net.GrpcStatus;
 import io.netty.buffer.ByteBuf;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

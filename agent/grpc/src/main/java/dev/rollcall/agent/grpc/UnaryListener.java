@@ -1,6 +1,6 @@
 package dev.rollcall.agent.grpc;
 
-import dev.rollcall.agent.base.GrpcStatus;
+import dev.rollcall.net.GrpcStatus;
 import org.jspecify.annotations.Nullable;
 
 /** Receives the request of a unary call: one message, complete when the client half-closes. */

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.grpc;
 
-import dev.rollcall.agent.base.GrpcStatus;
+import dev.rollcall.net.GrpcStatus;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.vertx.core.Context;
 import io.vertx.core.Promise;

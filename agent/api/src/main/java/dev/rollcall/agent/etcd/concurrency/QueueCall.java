@@ -2,12 +2,12 @@ package dev.rollcall.agent.etcd.concurrency;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.CampaignRequest;
 import dev.rollcall.storage.api.CampaignResponse;
 import dev.rollcall.storage.api.EtcdException;

@@ -1,9 +1,9 @@
 package dev.rollcall.agent.etcd.concurrency;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.LeaderKey;
 import dev.rollcall.storage.api.LeaderRequest;

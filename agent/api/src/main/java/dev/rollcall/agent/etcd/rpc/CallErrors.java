@@ -1,8 +1,8 @@
 package dev.rollcall.agent.etcd.rpc;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.grpc.ServerCall;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

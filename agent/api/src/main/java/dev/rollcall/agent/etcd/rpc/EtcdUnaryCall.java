@@ -1,10 +1,10 @@
 package dev.rollcall.agent.etcd.rpc;
 
-import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.grpc.UnaryListener;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 
 /** Passes the request of a unary call to the backend, and the outcome back. */

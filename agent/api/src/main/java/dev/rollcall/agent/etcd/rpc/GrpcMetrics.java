@@ -1,9 +1,9 @@
 package dev.rollcall.agent.etcd.rpc;
 
-import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.metrics.Counter;
 import dev.rollcall.agent.metrics.Histogram;
 import dev.rollcall.agent.metrics.Metrics;
+import dev.rollcall.net.GrpcStatus;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Set;

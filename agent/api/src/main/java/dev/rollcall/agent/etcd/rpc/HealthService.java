@@ -2,9 +2,9 @@ package dev.rollcall.agent.etcd.rpc;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
-import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.grpc.CallListener;
 import dev.rollcall.agent.grpc.UnaryListener;
+import dev.rollcall.net.GrpcStatus;
 import java.io.IOException;
 
 /**

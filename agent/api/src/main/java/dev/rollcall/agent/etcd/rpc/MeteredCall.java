@@ -1,8 +1,8 @@
 package dev.rollcall.agent.etcd.rpc;
 
-import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.etcd.rpc.GrpcMetrics.CallMeter;
 import dev.rollcall.agent.grpc.ServerCall;
+import dev.rollcall.net.GrpcStatus;
 
 /** A call whose messages and outcome are counted. */
 final class MeteredCall {

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.http.gateway;
 
-import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.http.RequestFailures;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;

@@ -1,6 +1,5 @@
 package dev.rollcall.agent.http.gateway;
 
-import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
@@ -18,6 +17,7 @@ import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Future;

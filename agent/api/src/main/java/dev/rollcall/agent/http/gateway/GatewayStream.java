@@ -1,12 +1,12 @@
 package dev.rollcall.agent.http.gateway;
 
 import dev.rollcall.agent.base.Failures;
-import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.grpc.ClientMemory;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Context;
 import io.vertx.core.Future;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.http.gateway;
 
-import dev.rollcall.agent.base.GrpcStatus;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;

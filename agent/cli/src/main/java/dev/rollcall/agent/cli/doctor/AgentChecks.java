@@ -46,10 +46,10 @@ final class AgentChecks {
         findings.addAll(withoutMembers(report));
         boolean leader = report.leader().isPresent();
         report.agents().forEach((name, agent) -> {
-            String unready = agent.unready();
+            AgentReport.Unready unready = agent.unready();
             // Without a leader, no agent is ready.
-            if (unready != null && (leader || unready.contains("starting"))) {
-                findings.add(new Finding(name + " is not ready: " + unready, adviceForUnready(unready)));
+            if (unready != null && (leader || unready.starting())) {
+                findings.add(new Finding(name + " is not ready: " + unready.reason(), unready.action()));
             }
         });
         findings.addAll(otherClusters(report));
@@ -90,15 +90,6 @@ final class AgentChecks {
             case OTHER -> "start the agent there, or name running agents with --endpoints";
         };
         return new Finding(name + " does not respond: " + failure.reason(), action);
-    }
-
-    private static String adviceForUnready(String reason) {
-        if (reason.contains("starting")) {
-            return "wait until it has read its data; its log shows the progress";
-        }
-        return reason.contains("user name") || reason.contains("permission")
-                ? "authentication is enabled: start it with --agent-user and --agent-password-file"
-                : "its log says why; check that its machine reaches the members";
     }
 
     /** A voter that is started without the others, by mistake, forms a cluster of its own. */

@@ -1,6 +1,10 @@
 package dev.rollcall.agent.cli.doctor;
 
 import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.storage.api.EtcdError;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 record AgentReport(
         @Nullable Failure failure,
-        @Nullable String unready,
+        @Nullable Unready unready,
         String version,
         MetricSamples metrics,
         @Nullable ClockOffset clock) {
@@ -31,6 +35,31 @@ record AgentReport(
 
     /** @param reason for the user */
     record Failure(Cause cause, String reason) {}
+
+    /** Why an agent is not ready, and what to do. */
+    record Unready(String reason, boolean starting, String action) {
+        private static final Pattern RECOVERY = Pattern.compile("^\\[.]recovery (failed|in progress)");
+
+        /** Reads the line of a failed check in etcd's format, which has a name and a text, but no code. */
+        static Unready parse(String line) {
+            Matcher recovery = RECOVERY.matcher(line);
+            if (recovery.find()) {
+                return new Unready(
+                        recovery.replaceFirst("it is starting"),
+                        true,
+                        "wait until it has read its data; its log shows the progress");
+            }
+            boolean refused = Stream.of(EtcdError.USER_EMPTY, EtcdError.PERMISSION_DENIED)
+                    .map(EtcdError::text)
+                    .anyMatch(line::contains);
+            return new Unready(
+                    line.replaceFirst("^\\[.]\\w+ failed: ", ""),
+                    false,
+                    refused
+                            ? "authentication is enabled: start it with --agent-user and --agent-password-file"
+                            : "its log says why; check that its machine reaches the members");
+        }
+    }
 
     static AgentReport unreachable(Cause cause, String reason) {
         return new AgentReport(new Failure(cause, reason), null, "", MetricSamples.NONE, null);

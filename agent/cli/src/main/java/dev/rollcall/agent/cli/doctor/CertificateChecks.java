@@ -6,19 +6,23 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** Checks the certificates of all ports, and those with which agents connect to members. */
 final class CertificateChecks {
     /** A certificate expires soon if less than this, and less than a third of its lifetime, is left. */
     private static final Duration WARNING = Duration.ofDays(30);
 
+    private record Problem(String text, String action) {}
+
     private CertificateChecks() {}
 
     static CheckOutcome certificates(ClusterReport report) {
-        Map<String, List<String>> problems = new TreeMap<>();
+        Map<Problem, List<String>> problems = new TreeMap<>(Comparator.comparing(Problem::text));
         Instant firstEnd = Instant.MAX;
         for (Map.Entry<String, PortState> port : report.ports().entrySet()) {
             X509Certificate certificate = port.getValue().certificate();
@@ -43,38 +47,38 @@ final class CertificateChecks {
                         }));
         List<Finding> findings = new ArrayList<>();
         problems.forEach((problem, places) -> findings.add(new Finding(
-                "certificate " + problem + ": " + Diagnosis.names(places.stream()),
-                problem.startsWith("not valid")
-                        ? "check the clock of this machine and of the one that issued it"
-                        : "issue new ones, with 'rollcall certs init' where ca.key is, and copy them to the agents, which"
-                                + " need no restart")));
+                "certificate " + problem.text() + ": " + Diagnosis.names(places.stream()), problem.action())));
         return CheckOutcome.of(
                 "certificates",
                 firstEnd.equals(Instant.MAX) ? "TLS is not used" : "valid until " + day(firstEnd),
                 findings);
     }
 
-    private static void add(Map<String, List<String>> problems, String problem, String place) {
-        if (!problem.isEmpty()) {
+    private static void add(Map<Problem, List<String>> problems, @Nullable Problem problem, String place) {
+        if (problem != null) {
             problems.computeIfAbsent(problem, key -> new ArrayList<>()).add(place);
         }
     }
 
-    /** Returns what is wrong with a certificate; empty if nothing is. */
-    private static String problem(X509Certificate certificate, Instant now) {
+    /** Returns what is wrong with a certificate; null if nothing is. */
+    private static @Nullable Problem problem(X509Certificate certificate, Instant now) {
         Instant begin = certificate.getNotBefore().toInstant();
         Instant end = certificate.getNotAfter().toInstant();
         if (begin.isAfter(now)) {
-            return "not valid before " + begin.truncatedTo(ChronoUnit.SECONDS);
+            return new Problem(
+                    "not valid before " + begin.truncatedTo(ChronoUnit.SECONDS),
+                    "check the clock of this machine and of the one that issued it");
         }
         Duration left = Duration.between(now, end);
         boolean soon = left.compareTo(WARNING) < 0
                 && left.compareTo(Duration.between(begin, end).dividedBy(3)) < 0;
-        return soon ? expiry(end, now) : "";
+        return soon ? expiry(end, now) : null;
     }
 
-    private static String expiry(Instant end, Instant now) {
-        return (end.isAfter(now) ? "expires on " : "expired on ") + day(end);
+    private static Problem expiry(Instant end, Instant now) {
+        return new Problem(
+                (end.isAfter(now) ? "expires on " : "expired on ") + day(end),
+                "issue new ones, with 'rollcall certs init' where ca.key is, and copy them to the agents, which need no restart");
     }
 
     private static String day(Instant time) {

@@ -267,15 +267,14 @@ final class Collector {
      * Returns why an agent is not ready; null if it is, or if it is a learner, which never is. Without a leader no agent is
      * ready, and each takes seconds to notice, so only those that are starting are found.
      */
-    private @Nullable String unready(Endpoint endpoint, boolean leader) throws IOException {
+    private AgentReport.@Nullable Unready unready(Endpoint endpoint, boolean leader) throws IOException {
         AgentApi.Response response = api.get(endpoint, leader ? "/readyz?verbose" : "/livez?verbose");
         return response.body()
                 .lines()
                 .filter(line -> line.startsWith("[-]") || line.contains("recovery in progress"))
                 .filter(line -> !line.contains("learner") && !line.contains("CORRUPT"))
                 .findFirst()
-                .map(line -> line.replaceFirst("^\\[.]recovery (failed|in progress)", "it is starting")
-                        .replaceFirst("^\\[.]\\w+ failed: ", ""))
+                .map(AgentReport.Unready::parse)
                 .orElse(null);
     }
 }

@@ -38,7 +38,7 @@ class DiagnosisTest {
     private final Map<Integer, String> versions = new HashMap<>();
     private final Map<Integer, ClockOffset> clocks = new HashMap<>();
     private final Map<Integer, String> failures = new HashMap<>();
-    private final Map<Integer, String> unready = new HashMap<>();
+    private final Map<Integer, AgentReport.Unready> unready = new HashMap<>();
     private final Map<String, PortState> ports = new LinkedHashMap<>();
     private final List<JsonObject> services = new ArrayList<>();
     private final List<JsonObject> events = new ArrayList<>();
@@ -584,9 +584,9 @@ class DiagnosisTest {
 
     @Test
     void agentsThatAreNotReady() {
-        unready.put(3, "it is starting: reading the state file");
+        unready.put(3, AgentReport.Unready.parse("[-]recovery failed: reading the state file"));
         assertContains("n3 is not ready: it is starting: reading the state file -> wait", onlyProblem("agents"));
-        unready.put(3, "etcdserver: user name is empty");
+        unready.put(3, AgentReport.Unready.parse("[-]linearizable_read failed: etcdserver: user name is empty"));
         assertContains("start it with --agent-user and --agent-password-file", onlyProblem("agents"));
     }
 

@@ -1,7 +1,6 @@
 package dev.rollcall.agent.etcd.rpc;
 
 import dev.rollcall.agent.base.Failures;
-import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
@@ -12,6 +11,7 @@ import dev.rollcall.agent.grpc.GrpcService;
 import dev.rollcall.agent.grpc.ServerCall;
 import dev.rollcall.agent.grpc.ServiceRegistry;
 import dev.rollcall.agent.grpc.UnaryListener;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.netty.handler.codec.http2.Http2Headers;

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.http.consul;
 
 import com.google.re2j.Pattern;
+import dev.rollcall.agent.base.Booleans;
 import dev.rollcall.agent.catalog.filter.FilterException;
 import dev.rollcall.agent.catalog.filter.FilterFields;
 import dev.rollcall.agent.catalog.filter.InterruptibleText;
@@ -114,10 +115,11 @@ final class JsonFields implements FilterFields<Selector, JsonFields.Condition> {
             }
         }
         if (selector.kind() == Kind.BOOLEAN) {
-            if (!value.equals("true") && !value.equals("false")) {
+            Boolean expected = Booleans.parse(value);
+            if (expected == null) {
                 throw new FilterException(position, "expected true or false, found '" + value + "'");
             }
-            return new FieldTest(selector, (actual, checkpoint) -> Boolean.TRUE.equals(actual) == value.equals("true"));
+            return new FieldTest(selector, (actual, checkpoint) -> Boolean.TRUE.equals(actual) == expected);
         }
         // Consul omits some empty fields, but a missing metadata key differs from an empty value.
         Object missing = schema.fields().containsKey(String.join(".", selector.path())) ? "" : null;

@@ -1,11 +1,11 @@
 package dev.rollcall.agent.etcd.auth;
 
-import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.base.WatchedFile;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.tls.Pem;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.auth.Principal;
 import io.jsonwebtoken.Claims;

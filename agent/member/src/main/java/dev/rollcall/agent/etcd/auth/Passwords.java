@@ -1,7 +1,7 @@
 package dev.rollcall.agent.etcd.auth;
 
-import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.etcd.common.ReadWorkers;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;

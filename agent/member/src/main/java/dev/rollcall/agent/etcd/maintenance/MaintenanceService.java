@@ -1,6 +1,5 @@
 package dev.rollcall.agent.etcd.maintenance;
 
-import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.call.CallContext;
@@ -14,6 +13,7 @@ import dev.rollcall.agent.member.api.LeaderMover;
 import dev.rollcall.agent.member.api.MemberInfo;
 import dev.rollcall.agent.member.api.RequestTimes;
 import dev.rollcall.agent.member.api.StateSnapshots;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.api.AlarmRequest;
 import dev.rollcall.storage.api.AlarmType;

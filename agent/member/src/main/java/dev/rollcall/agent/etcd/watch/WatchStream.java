@@ -1,7 +1,6 @@
 package dev.rollcall.agent.etcd.watch;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.StreamSink;
@@ -11,6 +10,7 @@ import dev.rollcall.agent.etcd.common.OpenStreams;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.ServedStream;
 import dev.rollcall.agent.member.api.ReadIndex;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.WatchCreateRequest;

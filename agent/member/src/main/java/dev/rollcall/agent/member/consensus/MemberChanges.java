@@ -1,8 +1,8 @@
 package dev.rollcall.agent.member.consensus;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.member.api.MemberEvents;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.raft.core.ChangeResult;
 import dev.rollcall.raft.core.MembershipChange;
 import dev.rollcall.raft.driver.RaftDriver;

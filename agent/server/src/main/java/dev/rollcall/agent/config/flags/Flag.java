@@ -59,7 +59,7 @@ public enum Flag {
             Section.AGENT,
             "DIR",
             "<name>.rollcall",
-            "Data directory. A client agent creates it only for services that register themselves."),
+            "Data directory. A client agent creates it only when it has the state of services to save."),
     HOST_WHITELIST(
             Section.AGENT,
             "HOST,..",

@@ -1,10 +1,10 @@
 package dev.rollcall.agent.http.consul.common;
 
-import dev.rollcall.agent.base.GrpcStatus;
 import dev.rollcall.agent.catalog.QueryFailures;
 import dev.rollcall.agent.consul.RefusedOperation;
 import dev.rollcall.agent.http.RequestFailures;
 import dev.rollcall.agent.http.StoreErrors;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.registry.local.NotSavedException;
 import dev.rollcall.registry.local.UnknownServiceException;
 import dev.rollcall.registry.model.InvalidServiceException;

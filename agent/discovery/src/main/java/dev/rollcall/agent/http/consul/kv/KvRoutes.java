@@ -96,8 +96,8 @@ public final class KvRoutes {
     }
 
     private Handlers handlers(RoutingContext context) {
-        String token = Caller.ofConsul(context.request()).token();
-        return token == null ? withoutToken : handlers(new TokenBackend(clients, token), true);
+        Caller caller = Caller.ofConsul(context.request());
+        return caller.token() == null ? withoutToken : handlers(new TokenBackend(clients, caller), true);
     }
 
     /** Returns the memory of values in incomplete requests and unsent responses. */

@@ -1,6 +1,7 @@
-package dev.rollcall.agent.base;
+package dev.rollcall.net;
 
 import java.nio.charset.StandardCharsets;
+import org.apiguardian.api.API;
 
 /**
  * The outcome of a call. Source: gRPC, {@code statuscodes.md}.
@@ -8,6 +9,7 @@ import java.nio.charset.StandardCharsets;
  * @param code the number on the wire
  * @param message for the client; empty if the call succeeded
  */
+@API(status = API.Status.INTERNAL)
 public record GrpcStatus(int code, String message) {
     public static final int CANCELLED = 1;
     public static final int UNKNOWN = 2;
