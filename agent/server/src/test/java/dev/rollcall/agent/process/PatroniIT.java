@@ -21,6 +21,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -144,6 +146,14 @@ class PatroniIT {
         }
     }
 
+    @RegisterExtension
+    final TestExecutionExceptionHandler printLogs = (context, failure) -> {
+        for (Server server : servers) {
+            System.err.println(server.log + ":\n" + Files.readString(server.log));
+        }
+        throw failure;
+    };
+
     @AfterEach
     void close() throws Exception {
         for (Server server : servers) {
@@ -156,6 +166,7 @@ class PatroniIT {
 
     @Test
     void replicaTakesOverWhenTheHostOfTheLeaderFails() throws Exception {
+        assumeClient("etcd");
         UnaryOperator<String> fast = config -> config.replaceAll("ttl: \\d+", "ttl: " + TTL_SECONDS)
                 .replaceAll("loop_wait: \\d+", "loop_wait: 1")
                 .replaceAll("retry_timeout: \\d+", "retry_timeout: 3");
@@ -191,15 +202,7 @@ class PatroniIT {
      */
     @Test
     void primaryThatIsCutOffFromConsulStopsBeforeTheReplicaCommits() throws Exception {
-        String modules = Program.run(
-                0,
-                List.of(
-                        "sh",
-                        "-c",
-                        "$(sed -n '1s/^#!//p' \"$(command -v patroni)\") -c 'import consul' || echo missing"));
-        assumeTrue(
-                !modules.contains("missing"),
-                "Patroni's client of Consul is not installed: apt-get install python3-consul");
+        assumeClient("consul");
         UnaryOperator<String> consul = config -> config.replace("etcd3:", "consul:");
         // The replica would not take over while it reaches the primary's Patroni.
         String unreachable =
@@ -237,6 +240,13 @@ class PatroniIT {
         Await.until("the replica is the leader", replica::isLeader);
         assertTrue(replica.commits());
         assertFalse(old.commits(), "two servers accept writes");
+    }
+
+    private static void assumeClient(String module) throws Exception {
+        String script = "$(sed -n '1s/^#!//p' \"$(command -v patroni)\") -c \"import $0\" || echo missing";
+        assumeTrue(
+                !Program.run(0, List.of("sh", "-c", script, module)).contains("missing"),
+                "Patroni's client of " + module + " is not installed: apt-get install python3-" + module);
     }
 
     private Optional<Server> leader() throws IOException, InterruptedException {
