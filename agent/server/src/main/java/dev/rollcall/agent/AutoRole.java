@@ -60,6 +60,7 @@ final class AutoRole implements AgentRole {
     private static final long RETRY_START_MS = 10_000;
     private static final long TIMEOUT_S = 30;
     private static final Duration OFFER_TTL = Duration.ofSeconds(10);
+    private static final int ADDRESS_CHECKS = 2;
     private static final int DEFAULT_PEER_PORT = 2380;
     private static final String FORBIDDEN =
             "authentication is enabled, and the user of --agent-user may not write keys under " + AgentOffer.PREFIX;
@@ -85,6 +86,7 @@ final class AutoRole implements AgentRole {
     private @Nullable Lease lease;
     private @Nullable AgentOffer offered;
     private long verifiedNanos;
+    private int checksWithoutAddress;
     private volatile @Nullable VoterRole member;
     /** Why the current member has to stop; null if it may continue. */
     private volatile @Nullable String removed;
@@ -444,9 +446,14 @@ final class AutoRole implements AgentRole {
         });
     }
 
-    /** A member that is the first of its cluster to start has no connection to others, which would show the address. */
+    /**
+     * Uses the address of the member if no connection to others shows one. That may be another address, so it waits a
+     * moment after an election. Until then the services cannot be written anyway.
+     */
     private void reportAddressOf(VoterRole running) {
-        if (hostAddress == null) {
+        if (hostAddress == null
+                && running.member().info().soft().leader() != 0
+                && ++checksWithoutAddress > ADDRESS_CHECKS) {
             String address = running.member().address().host();
             hostAddress = address;
             vertx.runOnContext(v -> addressListener.accept(address));

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import dev.rollcall.agent.process.LiveCluster.Node;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.storage.api.Member;
+import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests with real processes that a cluster keeps three voters by itself, while clients write. */
-@LongTest(seconds = 70, always = true)
+@LongTest(seconds = 85, always = true)
 class AutopilotIT {
     @TempDir
     @SuppressWarnings("NullAway.Init")
@@ -77,6 +78,36 @@ class AutopilotIT {
             writers.at(lost).awaitProgress();
             writers.assertAllWritesSucceeded(next);
         }
+    }
+
+    /** On the loopback interface, the connections of a member at 127.0.0.2 come from 127.0.0.1. */
+    @Test
+    void voterKeepsAddressOfItsServicesAfterRestart() {
+        cluster = new LiveCluster(directory, List.of("--voters=3"));
+        List<Node> all = Stream.of("n1", "n2", "n3").map(cluster::node).toList();
+        Node first = all.get(0);
+        Node other = all.get(1);
+        first.start("new", List.of(first));
+        cluster.awaitServing(first);
+        other.peer = other.peer.replace("127.0.0.1", "127.0.0.2");
+        other.client = other.client.replace("127.0.0.1", "127.0.0.2");
+        other.flags = List.of("--service=web", "--service-port=1");
+        other.startAuto(all);
+        all.get(2).startAuto(all);
+        awaitThreeVoters(first, List.of());
+
+        all.forEach(node -> node.process.kill());
+        int restarted = other.process.log().length();
+        other.startAuto(all);
+        Await.until("its member listens", () -> {
+            new Socket("127.0.0.2", URI.create(other.peer).getPort()).close();
+            return true;
+        });
+        first.start("new", List.of(first));
+        all.get(2).startAuto(all);
+
+        Await.until("it is registered", () -> other.process.log().indexOf(" is registered as ", restarted) >= 0);
+        assertFalse(other.process.log().contains("address changed"), other.process::log);
     }
 
     /** The voters are always started with the flags of their first start. */

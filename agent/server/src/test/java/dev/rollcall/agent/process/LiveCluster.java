@@ -50,7 +50,7 @@ final class LiveCluster implements AutoCloseable {
     /** A member with its ports, which stay the same when its process or data is replaced. */
     final class Node {
         final String name;
-        final String client;
+        String client;
         String peer;
         final Path data;
         /** As in {@link AgentProcess#under}; applies from the next start. */
