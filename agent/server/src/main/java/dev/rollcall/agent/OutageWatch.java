@@ -43,7 +43,8 @@ final class OutageWatch {
                     case AUTH_FAILED, INVALID_AUTH_TOKEN ->
                         "check the password in --agent-password-file, or in --read-password-file if that is set";
                     case PERMISSION_DENIED ->
-                        "grant the user of this agent permission to read and write keys from rollcall/ to rollcall0";
+                        "grant the user of this agent permission to read and write keys from rollcall/ to rollcall0,"
+                                + " and its --read-user, if that is set, permission to read them";
                     default -> role.storeAdvice();
                 };
     }

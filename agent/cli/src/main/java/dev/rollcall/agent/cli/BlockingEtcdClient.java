@@ -138,7 +138,7 @@ final class BlockingEtcdClient implements AutoCloseable {
             return Future.failedFuture(new EtcdException(
                     error.code(),
                     error.text() + ": authentication is enabled: give the certificate of a user with --cert and --key,"
-                            + " or use etcdctl --user"));
+                            + " and a voter with --endpoints, or use etcdctl --user"));
         }
         boolean foreign = EtcdError.of(error) == null;
         List<Endpoint> doubtful = tried.stream()

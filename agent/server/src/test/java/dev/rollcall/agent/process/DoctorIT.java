@@ -12,6 +12,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code rollcall doctor} on real agents in which something is wrong. */
-@LongTest(seconds = 45)
+@LongTest(seconds = 50)
 class DoctorIT {
     private final ByteArrayOutputStream output = new ByteArrayOutputStream();
 
@@ -110,6 +111,37 @@ class DoctorIT {
             new AgentMonitor(second.clientPort()).awaitReady();
             String at = "127.0.0.1:" + first.clientPort() + ",127.0.0.1:" + second.clientPort();
             assertProblem("belongs to another cluster, with the members n", "doctor", "--endpoints", at);
+        }
+    }
+
+    @Test
+    void findsReadUserThatMayNotReadServices(@TempDir Path directory) throws Exception {
+        int port = TestCluster.ports(1).get(0);
+        Path password = Files.writeString(directory.resolve("password"), "secret");
+        try (AgentProcess voter = AgentProcess.singleVoter("n1", directory);
+                AgentProcess client = new AgentProcess(
+                        "c1",
+                        directory,
+                        List.of(
+                                "--name=c1",
+                                "--join=127.0.0.1:" + voter.clientPort(),
+                                "--listen-client-urls=http://127.0.0.1:" + port,
+                                "--agent-user=root",
+                                "--agent-password-file=" + password,
+                                "--read-user=app",
+                                "--read-password-file=" + password))) {
+            voter.start();
+            new AgentMonitor(voter.clientPort()).awaitReady();
+            String auth = "http://127.0.0.1:" + voter.clientPort() + "/v3/auth/";
+            post(auth + "user/add", "{\"name\":\"root\",\"password\":\"secret\"}");
+            post(auth + "user/add", "{\"name\":\"app\",\"password\":\"secret\"}");
+            post(auth + "user/grant", "{\"user\":\"root\",\"role\":\"root\"}");
+            post(auth + "enable", "{}");
+            client.start();
+            new AgentMonitor(port).awaitReady();
+            assertProblem(
+                    " is not ready: it has not loaded the services", "doctor", "--endpoints", "127.0.0.1:" + port);
+            Await.until("the log names the flag", () -> client.log().contains("--read-user"));
         }
     }
 

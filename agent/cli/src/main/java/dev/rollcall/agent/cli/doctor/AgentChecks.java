@@ -122,10 +122,14 @@ final class AgentChecks {
         List<String> each = new ArrayList<>();
         versions.forEach((version, names) ->
                 each.add(Diagnosis.names(names.stream()) + (names.size() == 1 ? " runs " : " run ") + version));
+        // Client agents can have etcd as their store.
+        long ofEtcd = versions.keySet().stream()
+                .filter(version -> version.startsWith(AgentReport.ETCD))
+                .count();
         return CheckOutcome.of(
                 "versions",
-                versions.keySet().iterator().next(),
-                versions.size() == 1
+                String.join(", ", versions.keySet()),
+                ofEtcd <= 1 && versions.size() - ofEtcd <= 1
                         ? List.of()
                         : List.of(new Finding(
                                 String.join(", ", each),

@@ -223,9 +223,10 @@ final class Collector {
                     ? null
                     : ClockOffset.of(metrics.dateMs(), requestedMs, System.currentTimeMillis());
             MetricSamples samples = metrics.ok() ? MetricSamples.parse(metrics.body()) : MetricSamples.NONE;
+            AgentReport.Unready unready = unready(endpoint, leader);
             return new AgentReport(
                     null,
-                    unready(endpoint, leader),
+                    unready == null && leader ? withoutServices(endpoint, samples) : unready,
                     Builds.name(api.get(endpoint, "/version"), samples),
                     samples,
                     clock);
@@ -242,6 +243,17 @@ final class Collector {
         } catch (IOException e) {
             return unreachable(endpoint, e);
         }
+    }
+
+    /** The store can be ready while lookups are not. A full table refuses some too, and has its own finding. */
+    private AgentReport.@Nullable Unready withoutServices(Endpoint endpoint, MetricSamples samples) throws IOException {
+        return samples.value("rollcall_table_omitted_instances") > 0
+                        || api.get(endpoint, "/v1/services/rollcall").status() != 503
+                ? null
+                : new AgentReport.Unready(
+                        "it has not loaded the services",
+                        false,
+                        "its log says why; with authentication, its --read-user must be able to read rollcall/");
     }
 
     private static AgentReport unreachable(Endpoint endpoint, IOException failure) {

@@ -409,6 +409,14 @@ class DiagnosisTest {
     }
 
     @Test
+    void agentsOnEtcdAreNoUnfinishedUpgrade() {
+        versions.put(3, "etcd 3.4.23");
+        assertEquals(List.of(), problems());
+        versions.put(2, "etcd 3.5.0");
+        assertContains("finish the upgrade", onlyProblem("versions"));
+    }
+
+    @Test
     void clockSkew() {
         long sentMs = 1_000_000;
         clocks.put(2, ClockOffset.of(1_035_000, sentMs, sentMs + 300));
