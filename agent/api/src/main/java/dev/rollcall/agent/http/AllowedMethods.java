@@ -21,7 +21,7 @@ public final class AllowedMethods {
                         .setStatusCode(status)
                         .putHeader("Content-Type", "text/plain; charset=utf-8")
                         .putHeader("X-Content-Type-Options", "nosniff")
-                        .end("Method Not Allowed\n"));
+                        .end(Bodies.of(context, "Method Not Allowed\n")));
         return context -> (allowed.contains(context.request().method().name()) ? handler : others).handle(context);
     }
 

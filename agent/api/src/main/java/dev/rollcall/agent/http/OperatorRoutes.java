@@ -116,7 +116,7 @@ public final class OperatorRoutes {
                         .putHeader("Content-Type", Metrics.CONTENT_TYPE)
                         // Operators compare the clocks of agents with it.
                         .putHeader("Date", HTTP_DATE.format(Instant.now()))
-                        .end(text))
+                        .end(Bodies.of(context, text)))
                 .onFailure(context::fail);
     }
 

@@ -40,6 +40,6 @@ public record Problem(int status, String detail) {
         if (status == 503) {
             response.putHeader(HttpHeaders.RETRY_AFTER, "1");
         }
-        response.end(toJson().encode());
+        response.end(Bodies.of(context, toJson().encode()));
     }
 }

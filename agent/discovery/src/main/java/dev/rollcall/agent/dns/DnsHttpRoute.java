@@ -1,6 +1,7 @@
 package dev.rollcall.agent.dns;
 
 import dev.rollcall.agent.http.AllowedMethods;
+import dev.rollcall.agent.http.Bodies;
 import dev.rollcall.agent.http.Problem;
 import dev.rollcall.registry.dns.DnsQuery;
 import dev.rollcall.registry.dns.DnsResponse;
@@ -99,7 +100,7 @@ public final class DnsHttpRoute {
             context.response()
                     .putHeader(HttpHeaders.CONTENT_TYPE, MESSAGE)
                     .putHeader(HttpHeaders.CACHE_CONTROL, "max-age=" + ttlSeconds)
-                    .end(body);
+                    .end(Bodies.of(context, body));
         }
     }
 

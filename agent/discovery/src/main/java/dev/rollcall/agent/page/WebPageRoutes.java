@@ -2,6 +2,7 @@ package dev.rollcall.agent.page;
 
 import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.http.AllowedMethods;
+import dev.rollcall.agent.http.Bodies;
 import dev.rollcall.agent.http.Problem;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
@@ -91,7 +92,7 @@ public final class WebPageRoutes {
         if (tag.equals(context.request().getHeader(HttpHeaders.IF_NONE_MATCH))) {
             response.setStatusCode(304).end();
         } else {
-            response.putHeader(HttpHeaders.CONTENT_TYPE, type).end(content);
+            response.putHeader(HttpHeaders.CONTENT_TYPE, type).end(Bodies.of(context, content));
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.gateway;
 
+import dev.rollcall.agent.http.Bodies;
 import dev.rollcall.agent.http.RequestFailures;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
@@ -48,7 +49,7 @@ final class GatewayErrors {
         if (status.code() == GrpcStatus.UNAUTHENTICATED) {
             response.putHeader("WWW-Authenticate", status.message());
         }
-        response.end(JsonEncoder.error(status.code(), status.message()));
+        response.end(Bodies.of(context, JsonEncoder.error(status.code(), status.message())));
     }
 
     /** Source: grpc-gateway, {@code runtime/errors.go}. */

@@ -2,6 +2,7 @@ package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.catalog.Selection;
+import dev.rollcall.agent.http.Bodies;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.Parameters;
 import dev.rollcall.agent.http.body.RejectedException;
@@ -170,7 +171,7 @@ final class CatalogRoutes {
                 entries -> TableQueries.read(context, catalog.all(), all -> {
                     Node node = find(all, name);
                     if (node == null) {
-                        ConsulResponse.jsonHead(context).end(unknown);
+                        ConsulResponse.jsonHead(context).end(Bodies.of(context, unknown));
                         return;
                     }
                     String head = "{\"Node\":" + node.json().encode() + ",\"Services\":" + open;

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.consul;
 
+import dev.rollcall.agent.http.Bodies;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.TableQueries.Elements;
@@ -165,7 +166,7 @@ final class ServiceRoutes {
         if (wantsText(context)) {
             context.response()
                     .putHeader(HttpHeaders.CONTENT_TYPE, "text/plain; charset=utf-8")
-                    .end(status);
+                    .end(Bodies.of(context, status));
         } else {
             queries.send(
                     context,

@@ -4,6 +4,7 @@ import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.catalog.QueryFailures;
 import dev.rollcall.agent.catalog.Selection;
 import dev.rollcall.agent.http.AllowedMethods;
+import dev.rollcall.agent.http.Bodies;
 import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.Parameters;
@@ -291,7 +292,9 @@ public final class DiscoveryRoutes {
         if (lookup.version() == null) {
             throw new Lookup.NotLoadedException();
         }
-        lookUp(name, type).onSuccess(answer -> head(context).end(answer.toJson().encode()));
+        lookUp(name, type)
+                .onSuccess(answer ->
+                        head(context).end(Bodies.of(context, answer.toJson().encode())));
     }
 
     /** A name that looks complete but has no records may be a short one: {@code orders.}, or a service named rollcall. */
@@ -324,7 +327,7 @@ public final class DiscoveryRoutes {
     }
 
     static void json(RoutingContext context, JsonObject body) {
-        jsonHead(context).end(body.encode());
+        jsonHead(context).end(Bodies.of(context, body.encode()));
     }
 
     static HttpServerResponse jsonHead(RoutingContext context) {

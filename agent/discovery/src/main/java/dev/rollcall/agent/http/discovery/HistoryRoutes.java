@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.discovery;
 
+import dev.rollcall.agent.http.Bodies;
 import dev.rollcall.agent.http.PartStream;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.http.body.RejectedException;
@@ -67,7 +68,7 @@ public final class HistoryRoutes {
 
     private void send(RoutingContext context, JsonObject body) {
         DiscoveryRoutes.jsonHead(context);
-        PartStream.send(context, () -> false, stream -> stream.write(body.toBuffer(), true))
+        PartStream.send(context, () -> false, stream -> stream.write(Bodies.of(context, body.toBuffer()), true))
                 .onComplete(sent -> requests.decrementAndGet());
     }
 

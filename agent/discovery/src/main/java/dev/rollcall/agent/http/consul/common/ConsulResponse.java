@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.consul.common;
 
+import dev.rollcall.agent.http.Bodies;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.Json;
@@ -47,11 +48,8 @@ public final class ConsulResponse {
      * @param body a JSON object, an array, a string, a boolean or null
      */
     public static void json(RoutingContext context, @Nullable Object body) {
-        jsonHead(context)
-                .end(
-                        context.request().params().contains("pretty")
-                                ? Json.encodePrettily(body) + "\n"
-                                : Json.encode(body));
+        boolean pretty = context.request().params().contains("pretty");
+        jsonHead(context).end(Bodies.of(context, pretty ? Json.encodePrettily(body) + "\n" : Json.encode(body)));
     }
 
     /** Sets the headers of every JSON response. */
@@ -74,7 +72,7 @@ public final class ConsulResponse {
         if (status == 429 || status == 503) {
             response.putHeader(HttpHeaders.RETRY_AFTER, "1");
         }
-        response.end(text);
+        response.end(Bodies.of(context, text));
     }
 
     /** Encodes an element of a list, with each of its {@code Checks} apart, because each repeats all tags. */
