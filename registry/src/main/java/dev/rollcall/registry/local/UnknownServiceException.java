@@ -7,7 +7,8 @@ public final class UnknownServiceException extends RuntimeException {
     }
 
     static UnknownServiceException service(String service) {
-        return new UnknownServiceException("service '" + service + "' is not registered by this agent");
+        return new UnknownServiceException(
+                "service '" + service + "' is not registered by this agent: use a name that GET /v1/agent lists");
     }
 
     static UnknownServiceException instance(String service, String id) {
