@@ -227,7 +227,7 @@ public final class EndpointClient implements Backend {
      */
     private <T> Future<T> withConnectTimeout(Future<T> request, Consumer<T> cancel) {
         Future<T> opened = request.transform((ready, cause) -> {
-            failedHandshake = cause != null && !TransportErrors.isSilence(cause);
+            failedHandshake = cause != null && !TransportErrors.isKnown(cause);
             return cause == null
                     ? Future.succeededFuture(ready)
                     : Future.failedFuture(new UnsentException(TransportErrors.reason(cause)));
@@ -291,7 +291,7 @@ public final class EndpointClient implements Backend {
         return ++cancellations <= MAX_CANCELLATIONS;
     }
 
-    /** Whether a program accepted the last connection, but the handshake failed. */
+    /** Whether a program accepted the last connection, but did not speak HTTP/2. */
     boolean failedHandshake() {
         return failedHandshake;
     }

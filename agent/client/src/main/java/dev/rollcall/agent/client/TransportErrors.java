@@ -63,9 +63,10 @@ final class TransportErrors {
                 || cause instanceof IOException;
     }
 
-    /** Whether no program has accepted the connection. */
-    static boolean isSilence(Throwable cause) {
-        return cause instanceof ConnectException
+    /** Whether {@link #reason} explains why there is no connection: no program accepted it, or TLS failed. */
+    static boolean isKnown(Throwable cause) {
+        return cause instanceof SSLException
+                || cause instanceof ConnectException
                 || cause instanceof NoRouteToHostException
                 || cause instanceof UnknownHostException;
     }

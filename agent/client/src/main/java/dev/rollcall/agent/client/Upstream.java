@@ -254,7 +254,7 @@ public final class Upstream implements Backend {
         return client(endpoint);
     }
 
-    /** Whether a program accepted the last connection to an endpoint, but the handshake failed. */
+    /** Whether a program accepted the last connection to an endpoint, but did not speak HTTP/2. */
     @API(status = API.Status.INTERNAL)
     public boolean failedHandshake(Endpoint endpoint) {
         return client(endpoint).failedHandshake();
