@@ -83,8 +83,8 @@ END {
     }
     # Lists that wait for slow clients, and caches of queries, are given up only when the heap is full.
     add("SoftRefLRUPolicyMSPerMB=60000")
-    # Without an archive, classes take 25 MiB. The smallest agents then have no room for C2 and its profiles.
-    if (!voter && mib < 112 && archived != "yes" && names !~ /Tiered/) add("TieredStopAtLevel=1")
+    # The smallest agents have no room for C2, its profiles and its code, which take 20 MiB under a varied load.
+    if (!voter && mib < 112 && names !~ /Tiered/) add("TieredStopAtLevel=1")
     # The memory of C2 grows with the size of a compilation.
     if (small) add("MaxNodeLimit=10000 NodeLimitFudgeFactor=500")
     if (small && names !~ /Code(Cache|Heap)/) add("ReservedCodeCacheSize=32m")
