@@ -82,6 +82,20 @@ class KeyMirrorTest {
     }
 
     @Test
+    void noticesRestoreAfterEmptyValue() {
+        Runnable backup = store.backup();
+        store.put("k/a", "lost");
+        store.put("k/empty", "");
+        mirror.start();
+        loop.pass(1_000);
+        store.restore(backup);
+        store.put("k/b", "new");
+        store.put("k/empty", "");
+        loop.pass(1_000);
+        assertEquals(Map.of("k/b", "new", "k/empty", ""), content.values);
+    }
+
+    @Test
     void noticesOtherIdWithoutKnowingAnyKey() {
         store.identified();
         Runnable backup = store.backup();

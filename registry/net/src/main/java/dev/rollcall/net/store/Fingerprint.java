@@ -47,6 +47,11 @@ final class Fingerprint {
         return keys;
     }
 
+    /** Whether it knows only the number of keys, because the last value that was written is empty or very large. */
+    boolean isBlind() {
+        return byAge.isEmpty() && keys > 0;
+    }
+
     /** Adds a key of a list. */
     void listed(Version version) {
         keys++;

@@ -244,7 +244,8 @@ public final class KeyMirror<C> {
         revision = Math.max(revision, auditedRevision);
         verify(fingerprint.ofLastKey(revision), sample -> {
             failure = null;
-            if (mode == Mode.RANGE && sample.keys() == Sample.UNKNOWN) {
+            boolean identified = storeId != 0 && storeId == sample.storeId();
+            if (mode == Mode.RANGE && (sample.keys() == Sample.UNKNOWN || (fingerprint.isBlind() && !identified))) {
                 start();
             } else {
                 watch();
