@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
@@ -276,7 +277,7 @@ public final class EndpointTable implements Lookup {
 
     /**
      * Decides about instances that were lost before this table was loaded, as if it had listed them. Does nothing if the
-     * service has endpoints.
+     * service has endpoints, and leaves out those that are back with a status, which the history may not have yet.
      *
      * @param lost the instances, with the time since their loss in milliseconds
      */
@@ -284,8 +285,12 @@ public final class EndpointTable implements Lookup {
         loop.run(() -> {
             if (!lost.isEmpty() && snapshot().service(service).endpoints().isEmpty()) {
                 long nowMs = nowMs();
+                Set<String> returned = snapshot().service(service).instances().stream()
+                        .filter(stored -> stored.status() != Status.STARTING)
+                        .map(Instance::id)
+                        .collect(Collectors.toSet());
                 lost.forEach((instance, ageMs) -> {
-                    if (model.hasRoomForLoss(instance)) {
+                    if (!returned.contains(instance.id()) && model.hasRoomForLoss(instance)) {
                         protection.lost(instance, nowMs - ageMs);
                     }
                 });

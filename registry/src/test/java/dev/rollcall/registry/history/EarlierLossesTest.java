@@ -59,6 +59,30 @@ class EarlierLossesTest {
         assertEquals(3, lost.suspects());
     }
 
+    @Test
+    void instanceThatIsBackAndDrainedIsNoSuspectWhileTheHistoryIsBehind() {
+        register("lost", Status.PASSING, "a", "b", "c", "d");
+        History recorder = new History(
+                new EventLoopExecutor(vertx), store, "a", new Delay(0, 5), new Limits(1_000, 60_000), () -> 0);
+        recorder.start();
+        awaitEvents(4);
+        leases.forEach(store::expire);
+        awaitEvents(8);
+        Await.value(recorder.stop());
+        register("lost", Status.DRAINING, "a");
+
+        EndpointTable started = table();
+        EventLoopExecutor loop = new EventLoopExecutor(vertx);
+        Await.value(loop.call(() -> new EarlierLosses(loop, store, reader, started).restore()));
+        Await.until("the suspects are listed", () -> started.snapshot().protectedServices() > 0);
+
+        assertEquals(
+                List.of("b", "c", "d"),
+                started.snapshot().service("lost").endpoints().stream()
+                        .map(Instance::id)
+                        .toList());
+    }
+
     private EndpointTable table() {
         EndpointTable table = EndpointTable.withProtection(vertx, store, new VertxHosts());
         table.start();
