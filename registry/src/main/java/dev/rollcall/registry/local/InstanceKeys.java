@@ -140,7 +140,7 @@ final class InstanceKeys {
         previousKeys.clear();
     }
 
-    /** Whether the keys have been read since the start or the last change of id. */
+    /** Whether the keys have been read since the start, the last change of id, or a sign of a restore. */
     boolean loaded() {
         return loaded;
     }
@@ -181,12 +181,18 @@ final class InstanceKeys {
                 .toList();
     }
 
-    /** Applies the result of {@link #reads}, except for keys with a newer watch event. */
+    /**
+     * Applies the result of {@link #reads}. If a key is known at a later revision, the store may have been restored, so all
+     * are listed again before the next write.
+     */
     void applyReads(TxnResult result) {
+        if (trackedKeys().stream().anyMatch(trackedKey -> trackedKey.asOfRevision > result.revision())) {
+            loaded = false;
+            refresh();
+            return;
+        }
         for (TrackedKey trackedKey : trackedKeys()) {
-            if (result.revision() >= trackedKey.asOfRevision) {
-                trackedKey.set(result.revision(), find(result.found(), trackedKey.key));
-            }
+            trackedKey.set(result.revision(), find(result.found(), trackedKey.key));
         }
     }
 

@@ -71,6 +71,20 @@ class LocalStatusTest {
     }
 
     @Test
+    void registersAgainAfterRestoreThatTheWatchMisses() {
+        Runnable empty = store.backup();
+        register(ttl().initialStatus(Status.PASSING));
+        await("an endpoint", () -> local().state() == RegistrationState.REGISTERED && store.openWatches() == 3);
+        store.silenceWatches();
+        store.restore(empty);
+        report(Status.WARNING, "slow");
+        await("it is back", () -> {
+            clock.advance(Duration.ofMillis(10));
+            return store.get(ENDPOINT) != null;
+        });
+    }
+
+    @Test
     void passingTtlCheckKeepsRestOfItsTtl() throws IOException {
         register(ttl().initialStatus(Status.CRITICAL));
         report(Status.PASSING, "");
