@@ -108,7 +108,11 @@ final class Faults {
                     agent.link.setLosingResponses(true);
                     repairLater(() -> agent.link.setLosingResponses(false));
                 });
-            case SILENCE_WATCHES -> onSomeAgents(kind, agent -> agent.link.silenceWatches(durationMs()));
+            case SILENCE_WATCHES ->
+                onSomeAgents(kind, agent -> {
+                    agent.link.silenceWatches(durationMs());
+                    repairs.add(agent.link::endSilence);
+                });
             case REPLACE_HOST -> onSomeHosts(this::replace);
             case STORE_OUTAGE -> {
                 world.trace("the store is down");

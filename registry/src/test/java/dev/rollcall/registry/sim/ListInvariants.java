@@ -41,10 +41,11 @@ final class ListInvariants {
             return;
         }
         if (!table.snapshot().equals(checked)) {
+            long from = checked == null ? 0 : checked.revision();
             checked = table.snapshot();
             List<Instance> instances = instances(checked);
             content = SimulatedStore.digest(instances.stream());
-            checkSuspects(instances);
+            checkSuspects(instances, from, checked.revision());
         }
         // A list is what the store contained at some time within the age that it reports.
         long behindMs = world.store.msSince(content);
@@ -54,7 +55,19 @@ final class ListInvariants {
         }
     }
 
-    private void checkSuspects(List<Instance> instances) {
+    /** Whether the last record of an instance between two revisions was an endpoint. One task can apply many changes. */
+    private boolean recovered(String key, long from, long to) {
+        return world.store.keys.commits().stream()
+                .filter(commit -> commit.revision() > from && commit.revision() <= to)
+                .flatMap(commit -> commit.changes().stream())
+                .filter(change -> !change.deleted() && change.pair().key().equals(key))
+                .reduce((earlier, later) -> later)
+                .map(change -> SimulatedStore.decode(key, change.pair().value()))
+                .filter(Instance::isEndpoint)
+                .isPresent();
+    }
+
+    private void checkSuspects(List<Instance> instances, long from, long to) {
         Map<String, Status> before = statuses;
         statuses = new HashMap<>();
         instances.forEach(instance -> statuses.put(key(instance), instance.status()));
@@ -64,7 +77,7 @@ final class ListInvariants {
                 continue;
             }
             Status last = before.get(key(suspect));
-            if (last == Status.CRITICAL || last == Status.DRAINING) {
+            if ((last == Status.CRITICAL || last == Status.DRAINING) && !recovered(key(suspect), from, to)) {
                 throw world.violation(agent + " has made " + key(suspect) + " a suspect, which was " + last);
             }
             for (Instance other : instances) {

@@ -47,8 +47,10 @@ final class SimulatedProcess implements Scheduler {
 
     void resume() {
         paused = false;
-        heldBack.forEach(this::run);
+        // At once, because a task that is due now must not overtake them.
+        List<Runnable> held = List.copyOf(heldBack);
         heldBack.clear();
+        held.forEach(this::execute);
     }
 
     void kill() {
@@ -60,11 +62,17 @@ final class SimulatedProcess implements Scheduler {
         events.after(delayMs, () -> {
             if (paused) {
                 heldBack.add(task);
-            } else if (!killed) {
-                task.run();
-                afterTask.run();
+            } else {
+                execute(task);
             }
         });
+    }
+
+    private void execute(Runnable task) {
+        if (!killed) {
+            task.run();
+            afterTask.run();
+        }
     }
 
     @Override

@@ -33,6 +33,7 @@ final class StoreLink {
     private final SimulatedProcess process;
     private final Consumer<Put> onPut;
     private final List<LinkedWatch> watches = new ArrayList<>();
+    private final List<LinkedWatch> silenced = new ArrayList<>();
     private boolean cut;
     private boolean losingResponses;
 
@@ -76,6 +77,12 @@ final class StoreLink {
     /** The open watches deliver nothing more, and end after a time. */
     void silenceWatches(long endMs) {
         List.copyOf(watches).forEach(watch -> watch.silence(endMs));
+    }
+
+    /** Ends the watches that are silent. */
+    void endSilence() {
+        silenced.forEach(watch -> process.deliver(0, watch::end));
+        silenced.clear();
     }
 
     private Future<?> call(Method method, Object[] arguments) {
@@ -161,7 +168,15 @@ final class StoreLink {
             if (!silent) {
                 silent = true;
                 release();
-                send(endMs, () -> handler.closed(unavailable()));
+                silenced.add(this);
+                send(endMs, this::end);
+            }
+        }
+
+        void end() {
+            if (!closed) {
+                closed = true;
+                handler.closed(unavailable());
             }
         }
 
