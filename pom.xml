@@ -673,7 +673,7 @@
       </modules>
     </profile>
     <profile>
-      <!-- All long tests and all mutants: about an hour on two cores. -->
+      <!-- All long tests and all mutants: an hour and a half on two cores. -->
       <id>full</id>
       <properties>
         <test.long>all</test.long>
