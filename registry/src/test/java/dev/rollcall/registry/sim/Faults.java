@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 
 /** Injects faults and calls of applications. Each seed has its own mix of them, in which some kinds are missing. */
@@ -127,6 +128,11 @@ final class Faults {
                 long before = store.keys.revision();
                 if (!store.isDown()) {
                     store.restore(world.any(backups));
+                    // The store was stopped. No agent reaches the new one while its watches of the old one seem open.
+                    world.hosts.stream()
+                            .map(host -> host.agent)
+                            .filter(Objects::nonNull)
+                            .forEach(agent -> agent.link.endSilence());
                     // Other clients write as well, so that the revision may soon be above the previous one.
                     long lost = Math.max(1, Math.min(before - store.keys.revision(), MAX_OTHER_WRITES));
                     for (long writes = world.random.nextLong(2 * lost); writes > 0; writes--) {
