@@ -1,18 +1,31 @@
 package dev.rollcall.agent.bench;
 
+import dev.rollcall.agent.bench.compare.ConsulBenchmark;
 import dev.rollcall.agent.bench.compare.SubscriberBenchmark;
 import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(
         name = "discovery",
-        description = "Measures how an agent notifies many subscribers of a change, by event streams and by blocking"
-                + " queries of Consul's API.",
-        footer = {"", "Example: rollcall bench discovery --instances 10000 --subscribers 1000"})
+        description =
+                "Measures how an agent notifies many subscribers of a change, by event streams and by blocking"
+                        + " queries of Consul's API. With --consul, compares registrations, notifications and lookups with Consul instead.",
+        footer = {
+            "",
+            "Examples:",
+            "  rollcall bench discovery --instances 10000 --subscribers 1000",
+            "  rollcall bench discovery --consul /usr/bin/consul"
+        })
 final class DiscoveryCommand extends ServersCommand {
     private static final int MAX_INSTANCES = 1_000_000;
     private static final int MAX_SUBSCRIBERS = 10_000;
+    private static final int MIN_REGISTRATIONS = 10;
+    private static final int MAX_REGISTRATIONS = 1_000;
+    /** Keeps a round within the TTL of its checks. */
+    private static final int MAX_SECONDS = 300;
 
     @Option(
             names = "--instances",
@@ -29,8 +42,50 @@ final class DiscoveryCommand extends ServersCommand {
     @Option(names = "--changes", paramLabel = "N", description = "measured changes (default: ${DEFAULT-VALUE})")
     private int changes = 200;
 
+    @Option(names = "--consul", paramLabel = "PATH", description = "Consul's executable")
+    private @Nullable Path consul;
+
+    @Option(
+            names = "--rounds",
+            paramLabel = "N",
+            description = "with --consul: starts of each product (default: ${DEFAULT-VALUE})")
+    private int rounds = 3;
+
+    @Option(
+            names = "--registrations",
+            paramLabel = "N",
+            description = "with --consul: instances that one agent registers (default: ${DEFAULT-VALUE})")
+    private int registrations = 900;
+
+    @Option(
+            names = "--rest",
+            paramLabel = "S",
+            description = "with --consul: seconds until the agents are measured at rest (default: ${DEFAULT-VALUE})")
+    private int rest = 45;
+
+    @Option(
+            names = "--seconds",
+            paramLabel = "S",
+            description = "with --consul: duration of a load (default: ${DEFAULT-VALUE})")
+    private int seconds = 5;
+
     @Override
     void validate() {
+        List<String> unused = consul == null
+                ? List.of("--rounds", "--registrations", "--rest", "--seconds")
+                : List.of("--instances", "--subscribers");
+        for (String option : unused) {
+            if (spec.commandLine().getParseResult().hasMatchedOption(option)) {
+                throw usage(option + (consul == null ? " needs --consul" : " has no effect with --consul"));
+            }
+        }
+        if (registrations < MIN_REGISTRATIONS || registrations > MAX_REGISTRATIONS) {
+            throw usage("--registrations: " + MIN_REGISTRATIONS + " to " + MAX_REGISTRATIONS + " expected, not "
+                    + registrations);
+        }
+        requireRange("--rounds", rounds, MAX_SECONDS);
+        requireRange("--rest", rest, MAX_SECONDS);
+        requireRange("--seconds", seconds, MAX_SECONDS);
         requireRange("--instances", instances, MAX_INSTANCES);
         requireRange("--subscribers", subscribers, MAX_SUBSCRIBERS);
         requireRange("--changes", changes, MAX_INSTANCES);
@@ -38,6 +93,12 @@ final class DiscoveryCommand extends ServersCommand {
 
     @Override
     int run(Path rollcall, Path directory) throws InterruptedException {
+        if (consul != null) {
+            ConsulBenchmark.Options options =
+                    new ConsulBenchmark.Options(rounds, registrations, rest, changes, seconds);
+            out().print(new ConsulBenchmark(directory, rollcall, consul, options).run(err()::println));
+            return 0;
+        }
         try (SubscriberBenchmark benchmark = new SubscriberBenchmark(directory, rollcall, err()::println)) {
             out().print(benchmark.run(instances, subscribers, changes));
             return 0;

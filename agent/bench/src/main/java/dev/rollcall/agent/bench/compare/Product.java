@@ -23,6 +23,10 @@ record Product(String name, List<String> command) {
         return new Product("etcd", List.of(executable(program, "--etcd")));
     }
 
+    static Product consul(Path program) {
+        return new Product("Consul", List.of(executable(program, "--consul"), "agent"));
+    }
+
     static Product rollcall(Path launcher) {
         return new Product(ROLLCALL, List.of(executable(launcher, "--rollcall"), "agent"));
     }

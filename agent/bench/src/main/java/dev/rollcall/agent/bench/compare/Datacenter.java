@@ -1,0 +1,161 @@
+package dev.rollcall.agent.bench.compare;
+
+import dev.rollcall.agent.cli.CommandException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.HttpURLConnection;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** One server and two client agents of Rollcall or Consul, on the loopback address, with Consul's HTTP API and DNS. */
+final class Datacenter implements AutoCloseable {
+    private static final int TIMEOUT_MS = 60_000;
+    private static final int POLL_MS = 20;
+
+    private final Product product;
+    private final Path directory;
+    private final List<Agent> agents = new ArrayList<>();
+
+    /** @param index of the list, for a blocking query */
+    record Response(String body, String index) {}
+
+    /** @param peerPort at which the agents of a product find each other */
+    record Agent(ServerProcess process, int httpPort, int dnsPort, int peerPort) {
+        InetSocketAddress http() {
+            return new InetSocketAddress("127.0.0.1", httpPort);
+        }
+
+        InetSocketAddress dns() {
+            return new InetSocketAddress("127.0.0.1", dnsPort);
+        }
+
+        Response get(String path) throws IOException {
+            return request(path, null);
+        }
+
+        void put(String path, String body) throws IOException {
+            request(path, body);
+        }
+
+        /** The connections stay open between requests. */
+        private Response request(String path, @Nullable String body) throws IOException {
+            HttpURLConnection connection = (HttpURLConnection)
+                    URI.create(Ports.url(httpPort) + path).toURL().openConnection();
+            connection.setReadTimeout(TIMEOUT_MS);
+            if (body != null) {
+                connection.setRequestMethod("PUT");
+                connection.setDoOutput(true);
+                try (OutputStream out = connection.getOutputStream()) {
+                    out.write(body.getBytes(StandardCharsets.UTF_8));
+                }
+            }
+            try (InputStream in = connection.getInputStream()) {
+                return new Response(
+                        new String(in.readAllBytes(), StandardCharsets.UTF_8),
+                        Objects.requireNonNullElse(connection.getHeaderField("X-Consul-Index"), "0"));
+            }
+        }
+
+        /** Repeats a request until its response contains a text. */
+        void await(String path, String text) throws InterruptedException {
+            long startNanos = System.nanoTime();
+            while (System.nanoTime() - startNanos < TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MS)) {
+                process.requireAlive();
+                try {
+                    if (get(path).body().contains(text)) {
+                        return;
+                    }
+                } catch (IOException notYet) {
+                    // The port is not open, or there is no leader.
+                }
+                Thread.sleep(POLL_MS);
+            }
+            throw new CommandException(path + " does not have " + text + ":\n" + process.tail());
+        }
+    }
+
+    /** @param parent a new directory is created there */
+    Datacenter(Product product, Path parent) {
+        this.product = product;
+        this.directory = Directories.create(parent, product.name() + "-");
+    }
+
+    /** Starts one agent after the other, each until it answers queries. */
+    void start() throws InterruptedException {
+        for (String name : List.of("server", "first", "second")) {
+            List<Integer> ports = Ports.free(4);
+            List<String> flags = product.isRollcall() ? rollcall(name, ports) : consul(name, ports);
+            ServerProcess process = new ServerProcess(product.command(flags), directory.resolve(name + ".log"));
+            Agent agent = new Agent(process, ports.get(0), ports.get(1), ports.get(2));
+            agents.add(agent);
+            process.start();
+            agent.await("/v1/catalog/services", "{");
+        }
+    }
+
+    private List<String> rollcall(String name, List<Integer> ports) {
+        return List.of(
+                "--name=" + name,
+                "--data-dir=" + directory.resolve(name),
+                "--listen-client-urls=" + Ports.url(ports.get(0)),
+                "--dns-listen=127.0.0.1:" + ports.get(1),
+                agents.isEmpty()
+                        ? "--initial-advertise-peer-urls=" + Ports.url(ports.get(2))
+                        : "--join=127.0.0.1:" + agents.get(0).httpPort());
+    }
+
+    /** Consul would ask its maker for updates. Its cache for DNS is off by default; that for HTTP is a parameter. */
+    private List<String> consul(String name, List<Integer> ports) {
+        return List.of(
+                "-node=" + name,
+                "-data-dir=" + directory.resolve(name),
+                "-bind=127.0.0.1",
+                "-http-port=" + ports.get(0),
+                "-dns-port=" + ports.get(1),
+                "-serf-lan-port=" + ports.get(2),
+                "-server-port=" + ports.get(3),
+                "-serf-wan-port=-1",
+                "-hcl=disable_update_check = true",
+                "-hcl=dns_config { use_cache = true }",
+                "-hcl=ports { grpc = -1 }",
+                agents.isEmpty()
+                        ? "-hcl=server = true, bootstrap = true"
+                        : "-retry-join=127.0.0.1:" + agents.get(0).peerPort());
+    }
+
+    /** The client agent that registers services. */
+    Agent first() {
+        return agents.get(1);
+    }
+
+    /** The client agent that is asked for them. */
+    Agent second() {
+        return agents.get(2);
+    }
+
+    /** Returns the name of a service in DNS. */
+    String dnsName(String service) {
+        return service + (product.isRollcall() ? ".service.rollcall." : ".service.consul.");
+    }
+
+    /** Processor time of all three agents, in milliseconds. */
+    double cpuMs() {
+        return agents.stream()
+                        .mapToDouble(agent -> ProcFiles.cpuUs(agent.process().pid()))
+                        .sum()
+                / 1_000;
+    }
+
+    @Override
+    public void close() {
+        agents.forEach(agent -> agent.process().close());
+    }
+}
