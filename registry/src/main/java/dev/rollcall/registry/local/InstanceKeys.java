@@ -13,6 +13,7 @@ import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.TxnResult;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,10 +25,14 @@ final class InstanceKeys {
     private final EventLoopExecutor loop;
     private final KeyValue store;
     private final Runnable onChange;
+    private final Runnable onListedAgain;
     private final List<TrackedKey> previousKeys = new ArrayList<>();
     private TrackedKey instance;
     private TrackedKey endpoint;
     private boolean loaded;
+    /** Whether the keys are taken to be absent, until the first transaction shows it. */
+    private boolean assumed;
+
     private boolean closed;
     private @Nullable KeyMirror<Change> mirror;
 
@@ -77,7 +82,15 @@ final class InstanceKeys {
         }
     }
 
-    InstanceKeys(EventLoopExecutor loop, KeyValue store, String service, String id, Runnable onChange) {
+    /** @param onListedAgain runs after each list but the first, so also after a restore of the store */
+    InstanceKeys(
+            EventLoopExecutor loop,
+            KeyValue store,
+            String service,
+            String id,
+            Runnable onChange,
+            Runnable onListedAgain) {
+        this.onListedAgain = onListedAgain;
         this.loop = loop;
         this.store = store;
         this.onChange = onChange;
@@ -105,13 +118,24 @@ final class InstanceKeys {
         return trackedKeys;
     }
 
+    /** Returns the names of all tracked keys. */
+    List<String> names() {
+        return trackedKeys().stream().map(TrackedKey::key).toList();
+    }
+
+    /** Whether the keys that are known to be attached to a lease are exactly those among {@code attached}. */
+    boolean agreeWith(long lease, Set<String> attached) {
+        return trackedKeys().stream()
+                .allMatch(tracked -> tracked.isAttachedTo(lease) == attached.contains(tracked.key));
+    }
+
     /** Whether the store has no record of this instance, neither under the current nor a previous id. */
     boolean recordDeleted() {
         return instance.pair == null && previousKeys.stream().allMatch(trackedKey -> trackedKey.pair == null);
     }
 
     /**
-     * Switches to the keys of a new id, and keeps tracking the current ones as {@link #previousKeys}. Before {@link #start}
+     * Switches to the keys of a new id, and keeps tracking the current ones as {@link #previousKeys}. Before the first read
      * the current ones are only replaced. Returns false if the id is the same.
      */
     boolean follow(String service, String id) {
@@ -120,7 +144,7 @@ final class InstanceKeys {
             return false;
         }
         String endpointKey = InstanceRecord.endpointKey(service, id);
-        boolean started = mirror != null;
+        boolean started = mirror != null || assumed;
         if (started) {
             previousKeys.addAll(List.of(instance, endpoint));
             previousKeys.removeIf(
@@ -145,8 +169,21 @@ final class InstanceKeys {
         return loaded;
     }
 
-    void start() {
-        refresh();
+    boolean isAssumed() {
+        return assumed;
+    }
+
+    /** Starts without a read, for an instance that is probably new. The conditions of a write show whether it is. */
+    void assumeAbsent() {
+        loaded = true;
+        assumed = true;
+    }
+
+    /** Watches the keys, if a transaction at this revision has just replaced the assumption. */
+    void confirm(long revision) {
+        if (assumed && !closed) {
+            newMirror().startAfter(revision);
+        }
     }
 
     void close() {
@@ -156,17 +193,21 @@ final class InstanceKeys {
         }
     }
 
-    /** Reads all keys again immediately. */
+    /** Reads all keys immediately, and watches them. */
     void refresh() {
-        if (closed) {
-            return;
+        if (!closed) {
+            loaded &= !assumed;
+            newMirror().start();
         }
+    }
+
+    private KeyMirror<Change> newMirror() {
         if (mirror != null) {
             mirror.close();
         }
-        List<String> keys = trackedKeys().stream().map(TrackedKey::key).toList();
-        mirror = KeyMirror.ofKeys(loop, StoreSource.ofKeys(store, keys), this::changed, this::listed);
-        mirror.start();
+        assumed = false;
+        mirror = KeyMirror.ofAuditedKeys(loop, StoreSource.ofKeys(store, names()), this::changed, this::listed);
+        return mirror;
     }
 
     /** Returns conditions that are true if no key has changed since the last read or watch event. */
@@ -207,6 +248,9 @@ final class InstanceKeys {
     private void listed(long revision, List<Change> found) {
         List<Pair> pairs = found.stream().map(Change::pair).toList();
         trackedKeys().forEach(trackedKey -> trackedKey.set(revision, find(pairs, trackedKey.key)));
+        if (loaded) {
+            onListedAgain.run();
+        }
         loaded = true;
         onChange.run();
     }

@@ -12,13 +12,13 @@ import dev.rollcall.registry.port.KeyValue.Delete;
 import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Put;
-import dev.rollcall.registry.port.KeyValue.TxnResult;
 import dev.rollcall.registry.port.KeyValueException;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,24 +29,28 @@ import org.slf4j.LoggerFactory;
  * performs one step. One step runs at a time. Confined to its loop.
  *
  * <p>Both keys change in one transaction, on condition that they are unchanged since the last read and are absent or
- * owned by this agent. A lease is kept only if the first transaction under it succeeds. If the definition changes, the
+ * owned by this agent. If the definition changes, the
  * keys are replaced in one transaction as well, also if the id or the TTL is another one.
  */
-final class InstanceReconciler {
+final class InstanceReconciler implements SharedLease.Holder {
     private static final Logger LOG = LoggerFactory.getLogger(InstanceReconciler.class);
     private static final long CALL_TIMEOUT_MS = 5_000;
+    private static final long CONFLICT_READ_MS = 60_000;
+
     private final EventLoopExecutor loop;
     private final KeyValue store;
     private final Desired desired;
     private final InstanceKeys keys;
-    private final RenewedLease lease;
+    private final SharedLease.Pool pool;
+    /** The last one has the desired TTL. The keys may be attached to the others until the next write. */
+    private final List<SharedLease> leases = new ArrayList<>(1);
+
     private final Backoff backoff;
     private AgentIdentity agent;
     private boolean epochAdjusted;
     private RegistrationState state = RegistrationState.WAITING;
     private @Nullable Status loggedStatus;
     private @Nullable AgentIdentity conflictingAgent;
-    private long supersededLease;
     private long retryTimer = -1;
     private boolean stopped;
     private boolean stepRunning;
@@ -76,15 +80,22 @@ final class InstanceReconciler {
         PRESENT
     }
 
-    InstanceReconciler(EventLoopExecutor loop, KeyValue store, AgentIdentity agent, Desired desired) {
+    InstanceReconciler(
+            EventLoopExecutor loop, KeyValue store, SharedLease.Pool pool, AgentIdentity agent, Desired desired) {
         this.loop = loop;
         this.backoff = new Backoff(50, 3_000, loop.random());
         this.store = store;
         this.agent = agent;
         this.desired = desired;
         Instance instance = desired.instance(agent);
-        this.keys = new InstanceKeys(loop, store, instance.service(), instance.id(), this::reconcile);
-        this.lease = new RenewedLease(loop, store, this::leaseLost);
+        this.keys = new InstanceKeys(
+                loop,
+                store,
+                instance.service(),
+                instance.id(),
+                this::reconcile,
+                () -> leases.forEach(SharedLease::auditSoon));
+        this.pool = pool;
     }
 
     AgentIdentity agent() {
@@ -95,29 +106,51 @@ final class InstanceReconciler {
         return state;
     }
 
-    RenewedLease lease() {
-        return lease;
+    @Nullable
+    SharedLease lease() {
+        return leases.isEmpty() ? null : leases.get(leases.size() - 1);
     }
 
-    /** Whether the store has a record of this instance written by this agent. */
+    /** Whether the store may have a record of this instance written by this agent. */
     boolean isInStore() {
-        return lease.inUse() || supersededLease != 0;
+        return leases.stream().anyMatch(lease -> lease.id() != 0);
     }
 
-    void start() {
-        updateKeys();
-        keys.start();
+    /** @param isNew whether no earlier run of the agent is known to have registered the instance */
+    void start(boolean isNew) {
+        updateKeys(desired.instance(agent));
+        if (isNew) {
+            keys.assumeAbsent();
+        } else {
+            keys.refresh();
+        }
     }
 
-    /** Stops the registration. When the future completes, the instance is deleted from the store, or expires by TTL. */
+    /** Stops the registration. When the future completes, the instance is deleted from the store, or will be soon. */
     Future<Void> stop() {
         stopped = true;
         keys.close();
-        return revokeLeases();
+        loop.cancel(retryTimer);
+        return leaveLeases(0);
     }
 
-    private Future<Void> revokeLeases() {
-        return Future.join(lease.revoke(), lease.revoke(supersededLease)).mapEmpty();
+    /** @param kept number of the last leases that stay */
+    private Future<Void> leaveLeases(int kept) {
+        List<Future<Void>> left = new ArrayList<>();
+        while (leases.size() > kept) {
+            left.add(leases.remove(0).leave(this));
+        }
+        return Future.join(left).mapEmpty();
+    }
+
+    private SharedLease join(int ttlSeconds) {
+        SharedLease lease = lease();
+        if (lease == null || lease.ttlSeconds() != ttlSeconds) {
+            lease = pool.join(ttlSeconds, this);
+            leases.remove(lease);
+            leases.add(lease);
+        }
+        return lease;
     }
 
     /** Logs the next registration also if the status is the same as before. */
@@ -156,14 +189,18 @@ final class InstanceReconciler {
 
     private Future<Void> step() {
         if (stopped) {
-            return lease.revoke();
+            return Future.succeededFuture();
         }
-        updateKeys();
+        Instance wanted = desired.instance(agent);
+        updateKeys(wanted);
         if (!keys.loaded() || desired.goal() == Goal.UNCHANGED) {
             return Future.succeededFuture();
         }
         Instance stored = storedInstance();
-        adjustEpoch(stored);
+        if (!epochAdjusted && !keys.isAssumed()) {
+            adjustEpoch(stored);
+            wanted = desired.instance(agent);
+        }
         if (stored != null && !agent.owns(stored.agent())) {
             return handleConflict(stored.agent());
         }
@@ -171,12 +208,10 @@ final class InstanceReconciler {
         Goal goal = desired.goal();
         if (goal == Goal.ABSENT) {
             state = RegistrationState.WAITING;
-            return revokeLeases();
+            return leaveLeases(0);
         }
-        if (keys.recordDeleted() && lease.inUse()) {
-            // The keys were deleted manually, or their lease is missing in a restored store. Register all keys again
-            // under a new lease. The old lease is revoked after its remaining keys have moved.
-            supersededLease = lease.detach();
+        if (keys.recordDeleted() && state == RegistrationState.REGISTERED) {
+            state = RegistrationState.WAITING;
             loggedStatus = null;
             LOG.warn("{}: instance record was deleted from the store, registering again", this);
         }
@@ -188,20 +223,12 @@ final class InstanceReconciler {
             // until the first probes complete or its lease expires.
             return Future.succeededFuture();
         }
-        Instance instance = desired.instance(agent);
-        if (lease.inUse() && lease.requestedSeconds() != instance.ttlSeconds() && supersededLease == 0) {
-            // A lease keeps its TTL, so the keys move to a new one.
-            supersededLease = lease.detach();
-        }
-        if (!lease.isHeld()) {
-            // Evaluate the keys again after the grant, because another agent may have taken them meanwhile.
-            return lease.grant(instance.ttlSeconds()).compose(ignored -> step());
-        }
-        return write(instance);
+        SharedLease lease = join(wanted.ttlSeconds());
+        // Evaluate the keys again after a grant, because another agent may have taken them meanwhile.
+        return lease.id() == 0 ? lease.grant().compose(ignored -> step()) : write(wanted, lease);
     }
 
-    private void updateKeys() {
-        Instance instance = desired.instance(agent);
+    private void updateKeys(Instance instance) {
         if (keys.follow(instance.service(), instance.id())) {
             epochAdjusted = false;
         }
@@ -212,18 +239,16 @@ final class InstanceReconciler {
      * the clock has been set back since. A higher epoch that appears later belongs to a newer run.
      */
     private void adjustEpoch(@Nullable Instance stored) {
-        if (!epochAdjusted) {
-            epochAdjusted = true;
-            if (stored != null) {
-                if (agent.id().equals(stored.agent().id())) {
-                    desired.found(stored);
-                }
-                agent = agent.after(stored.agent());
+        epochAdjusted = true;
+        if (stored != null) {
+            if (agent.id().equals(stored.agent().id())) {
+                desired.found(stored);
             }
+            agent = agent.after(stored.agent());
         }
     }
 
-    private Future<Void> write(Instance instance) {
+    private Future<Void> write(Instance instance, SharedLease lease) {
         String record = asStored(InstanceRecord.encode(instance));
         // gRPC clients would connect to port 0.
         String endpoint = instance.isEndpoint() && instance.port() != 0
@@ -239,20 +264,25 @@ final class InstanceReconciler {
         addWrite(writes, keys.instance(), record, leaseId);
         addWrite(writes, keys.endpoint(), endpoint, leaseId);
         if (writes.isEmpty()) {
-            keys.forgetPreviousKeys();
             markRegistered(instance);
             return Future.succeededFuture();
         }
         return loop.withTimeout(CALL_TIMEOUT_MS, store.txn(keys.unchanged(), writes, keys.reads()))
                 .transform(result -> {
                     if (result.failed()) {
-                        return writeFailed(leaseId, result.cause());
+                        return writeFailed(lease, leaseId, result.cause());
                     }
-                    if (!result.result().succeeded()) {
+                    long revision = result.result().revision();
+                    if (result.result().succeeded()) {
+                        keys.applyWrite(keys.instance(), revision, record, leaseId);
+                        keys.applyWrite(keys.endpoint(), revision, endpoint, leaseId);
+                        epochAdjusted = true;
+                        markRegistered(instance);
+                    } else {
                         keys.applyReads(result.result());
-                        return compareFailed();
+                        stepPending = true;
                     }
-                    writeSucceeded(result.result(), instance, record, endpoint, leaseId);
+                    keys.confirm(revision);
                     return Future.succeededFuture();
                 });
     }
@@ -269,27 +299,10 @@ final class InstanceReconciler {
         }
     }
 
-    private void writeSucceeded(
-            TxnResult result, Instance instance, String record, @Nullable String endpoint, long leaseId) {
-        keys.applyWrite(keys.instance(), result.revision(), record, leaseId);
-        keys.applyWrite(keys.endpoint(), result.revision(), endpoint, leaseId);
-        keys.forgetPreviousKeys();
-        if (lease.id() == leaseId) {
-            lease.markInUse();
-        }
-        revokeSupersededLease();
-        markRegistered(instance);
-        // Changes during the transaction are handled by the next step.
-        stepPending = true;
-    }
-
-    private void revokeSupersededLease() {
-        lease.revoke(supersededLease);
-        supersededLease = 0;
-    }
-
     /** The store contains this instance. */
     private void markRegistered(Instance instance) {
+        leaveLeases(1);
+        keys.forgetPreviousKeys();
         backoff.reset();
         state = RegistrationState.REGISTERED;
         if (instance.status() != loggedStatus) {
@@ -308,21 +321,14 @@ final class InstanceReconciler {
         }
     }
 
-    /** The outcome is unknown, so the keys are read again. A lease without keys is revoked. */
-    private Future<Void> writeFailed(long leaseId, Throwable cause) {
-        boolean leaseGone = cause instanceof KeyValueException refused && refused.isLeaseNotFound();
-        if (leaseGone && lease.id() == leaseId) {
-            lease.detach();
+    /** The outcome is unknown, so the keys are read again. */
+    private Future<Void> writeFailed(SharedLease lease, long leaseId, Throwable cause) {
+        if (cause instanceof KeyValueException refused && refused.isLeaseNotFound()) {
+            lease.notFound(leaseId);
+        } else {
+            keys.refresh();
         }
-        keys.refresh();
-        Future<Void> released = lease.inUse() ? Future.succeededFuture() : lease.revoke();
-        return released.compose(ignored -> Future.failedFuture(cause));
-    }
-
-    /** The keys have changed since the last read; the transaction has returned their current values. */
-    private Future<Void> compareFailed() {
-        stepPending = true;
-        return lease.inUse() ? Future.succeededFuture() : lease.revoke();
+        return Future.failedFuture(cause);
     }
 
     private Future<Void> handleConflict(AgentIdentity other) {
@@ -339,8 +345,10 @@ final class InstanceReconciler {
                     agent.id(),
                     agent.epoch());
         }
-        revokeSupersededLease();
-        return lease.revoke();
+        // No audit covers an instance without a lease.
+        loop.cancel(retryTimer);
+        retryTimer = loop.after(CONFLICT_READ_MS, keys::refresh);
+        return leaveLeases(0);
     }
 
     /**
@@ -356,8 +364,20 @@ final class InstanceReconciler {
         }
     }
 
-    private void leaseLost() {
-        LOG.warn("{}: lease expired or was revoked, registering again", this);
+    @Override
+    public List<String> keys() {
+        return keys.names();
+    }
+
+    @Override
+    public void compare(long lease, Set<String> attached) {
+        if (!stepRunning && !keys.agreeWith(lease, attached)) {
+            keys.refresh();
+        }
+    }
+
+    @Override
+    public void leaseLost() {
         loggedStatus = null;
         state = RegistrationState.WAITING;
         reconcile();

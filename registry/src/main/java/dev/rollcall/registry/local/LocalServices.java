@@ -18,6 +18,8 @@ import io.vertx.core.Vertx;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -76,24 +78,17 @@ public final class LocalServices {
         this.probes = newProbes.apply(loop);
         this.table = table;
         this.drainDelayMs = options.drainDelay().toMillis();
+        Registration.Shared shared = new Registration.Shared(
+                loop, store, new SharedLease.Pool(loop, store), probes, agent, addresses, new Owner());
         this.registrations = new Registrations(
-                (definition, configured) -> new Registration(
-                        loop,
-                        store,
-                        probes,
-                        agent,
-                        addresses,
-                        definition,
-                        configured,
-                        this::criticalTooLong,
-                        this::reportedStatusChanged),
+                (definition, configured) -> new Registration(shared, definition, configured),
                 options.configured(),
                 options.runtimeCommands());
         Path saved = options.savedServices();
         if (saved == null) {
             this.file = null;
         } else {
-            this.file = new SavedServicesFile(loop, saved, registrations::saved);
+            this.file = new SavedServicesFile(loop, saved, registrations);
             registrations.restore(file.read());
         }
     }
@@ -168,6 +163,26 @@ public final class LocalServices {
                 registrations.all().stream().map(Registration::view).toList()));
     }
 
+    /** Returns the state of one local service; empty if there is no such instance. */
+    public Future<Optional<LocalService>> find(String service, String id) {
+        return loop.call(() -> Future.succeededFuture(
+                Optional.ofNullable(registrations.find(service, id)).map(Registration::view)));
+    }
+
+    /**
+     * Creates an index, for an API with names of its own.
+     *
+     * @param naming returns the names of a service; runs once for each change of a definition
+     * @return finds the services with a name, in a time that does not depend on the number of the others
+     */
+    @API(status = API.Status.INTERNAL)
+    public Function<String, Future<List<LocalService>>> index(Function<ServiceDefinition, Set<String>> naming) {
+        RegistrationIndex index = new RegistrationIndex(naming);
+        loop.run(() -> registrations.addIndex(index));
+        return name -> loop.call(() -> Future.succeededFuture(
+                index.find(name).stream().map(Registration::view).toList()));
+    }
+
     /**
      * Registers an instance, or changes a registered one with the same service and id in place. Traffic is not
      * interrupted by a change of tags, metadata or checks. Completes when the agent has saved it, before the store has
@@ -177,7 +192,11 @@ public final class LocalServices {
      * @param keepChecks whether checks of a registered instance stay if the definition has none with their id
      */
     public Future<Void> register(ServiceDefinition definition, boolean keepChecks) {
-        return change(() -> registrations.register(definition, keepChecks));
+        return change(
+                definition.name(),
+                String.valueOf(definition.id()),
+                true,
+                () -> registrations.register(definition, keepChecks));
     }
 
     /**
@@ -198,20 +217,29 @@ public final class LocalServices {
                 ? writeDraining(List.of(registration), reason).otherwiseEmpty()
                 : Future.succeededFuture();
         Future<Void> gone = registrations.remove(registration, drained.compose(ignored -> registration.deregister()));
-        return Future.join(gone, save(true)).mapEmpty();
+        changed(registration, true);
+        return Future.join(gone, save()).mapEmpty();
     }
 
-    private void criticalTooLong(Registration registration) {
-        if (registration.isConfigured()) {
-            registration.withdraw();
-            return;
+    private final class Owner implements Registration.Owner {
+        @Override
+        public void criticalTooLong(Registration registration) {
+            if (registration.isConfigured()) {
+                registration.withdraw();
+            } else if (registrations.contains(registration)) {
+                LOG.warn("{}: deregistered, because it has been critical for too long", registration.name());
+                deregister(registration, "critical for too long")
+                        .onFailure(
+                                cause -> LOG.warn("{}: {}", registration.name(), String.valueOf(cause.getMessage())));
+            }
         }
-        if (!registrations.all().contains(registration)) {
-            return; // It is already being deregistered.
+
+        @Override
+        public void reportedStatusChanged(Registration registration) {
+            changed(registration, false);
+            // Deferred, so that a registration and the status of its checks share one save.
+            loop.run(() -> saveOrWarn(false));
         }
-        LOG.warn("{}: deregistered, because it has been critical for too long", registration.name());
-        deregister(registration, "critical for too long")
-                .onFailure(cause -> LOG.warn("{}: {}", registration.name(), String.valueOf(cause.getMessage())));
     }
 
     /**
@@ -221,7 +249,11 @@ public final class LocalServices {
      * @param reason for people, in the instance record; may be empty
      */
     public Future<Void> setMaintenance(String service, String id, boolean enabled, String reason) {
-        return change(() -> registrations.require(service, id).setMaintenance(maintenanceReason(enabled, reason)));
+        return change(
+                service,
+                id,
+                false,
+                () -> registrations.require(service, id).setMaintenance(maintenanceReason(enabled, reason)));
     }
 
     /**
@@ -231,7 +263,12 @@ public final class LocalServices {
      * @param reason for people, in the instance records; may be empty
      */
     public Future<Void> setAgentMaintenance(boolean enabled, String reason) {
-        return change(() -> registrations.setAgentMaintenance(maintenanceReason(enabled, reason)));
+        return loop.call(() -> {
+            if (registrations.setAgentMaintenance(maintenanceReason(enabled, reason)) && file != null) {
+                file.changed();
+            }
+            return save();
+        });
     }
 
     private static @Nullable String maintenanceReason(boolean enabled, String reason) {
@@ -244,12 +281,12 @@ public final class LocalServices {
 
     /** Adds a check to an instance, or replaces the one with the same id. */
     public Future<Void> addCheck(String service, String id, CheckDefinition check) {
-        return change(() -> registrations.addCheck(service, id, check));
+        return change(service, id, true, () -> registrations.addCheck(service, id, check));
     }
 
     /** Removes a check. Without any other, a service gets the same default check as without any from the start. */
     public Future<Void> removeCheck(String service, String id, String checkId) {
-        return change(() -> registrations.removeCheck(service, id, checkId));
+        return change(service, id, true, () -> registrations.removeCheck(service, id, checkId));
     }
 
     /**
@@ -260,22 +297,15 @@ public final class LocalServices {
      */
     public Future<Void> report(String service, String id, String checkId, Status status, String output) {
         return loop.call(() -> {
-            if (!registrations.require(service, id).report(checkId, status, output)) {
+            Registration registration = registrations.require(service, id);
+            if (!registration.report(checkId, status, output)) {
                 throw UnknownServiceException.check(service, id, checkId);
             }
             if (file != null) {
-                file.renewed();
+                file.renewed(registration);
             }
             return saveOrWarn(false);
         });
-    }
-
-    private void reportedStatusChanged() {
-        if (file != null) {
-            file.changed();
-            // Deferred, so that a registration and the status of its checks share one save.
-            loop.run(() -> saveOrWarn(false));
-        }
     }
 
     private Future<Void> closeFile() {
@@ -283,16 +313,34 @@ public final class LocalServices {
     }
 
     /** @param change returns whether anything has changed */
-    private Future<Void> change(BooleanSupplier change) {
-        return loop.call(() -> save(change.getAsBoolean()));
+    private Future<Void> change(String service, String id, boolean redefines, BooleanSupplier change) {
+        return loop.call(() -> {
+            if (change.getAsBoolean()) {
+                changed(registrations.require(service, id), redefines);
+            }
+            return save();
+        });
     }
 
-    private Future<Void> save(boolean changed) {
-        return file == null ? Future.succeededFuture() : file.save(changed);
+    private void changed(Registration registration, boolean redefined) {
+        if (file != null) {
+            file.changed(registration, redefined);
+        }
     }
 
+    private Future<Void> save() {
+        return file == null ? Future.succeededFuture() : file.save();
+    }
+
+    /** @param changed whether to record a change of any content first */
     private Future<Void> saveOrWarn(boolean changed) {
-        return file == null ? Future.succeededFuture() : file.saveOrWarn(changed);
+        if (file == null) {
+            return Future.succeededFuture();
+        }
+        if (changed) {
+            file.changed();
+        }
+        return file.saveOrWarn();
     }
 
     /** Returns the faults that prevent health checks from running. */

@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,7 +35,7 @@ final class Registration implements InstanceReconciler.Desired {
     static final String DRAIN_REQUESTED = "drain requested";
 
     private final EventLoopExecutor loop;
-    private final Runnable onReportedStatus;
+    private final Owner owner;
     private final HostAddresses addresses;
     private final boolean configured;
     private final HealthChecks checks;
@@ -49,6 +48,9 @@ final class Registration implements InstanceReconciler.Desired {
 
     private long heapBytes;
     private boolean addressKnown;
+    /** Whether the instance was registered in this run of the agent. */
+    private boolean isNew;
+
     private boolean started;
     private boolean stopped;
     private @Nullable String drainReason;
@@ -58,37 +60,47 @@ final class Registration implements InstanceReconciler.Desired {
     private @Nullable Promise<DrainResult> drainPromise;
     private @Nullable String maintenance;
     private @Nullable String agentMaintenance;
-    /** Statuses of the TTL checks when {@link #onReportedStatus} last ran. */
+    /** Statuses of the TTL checks when the owner was last told. */
     private List<Status> reportedStatuses = List.of();
     /** Whether the record is deleted until the instance is healthy again. */
     private boolean withdrawn;
 
-    /**
-     * @param declared the definition; registration waits for its address if {@code addresses} does not know it yet
-     * @param configured whether the agent's configuration defines the service
-     * @param onCriticalTooLong runs when a check has reached its limit, see {@link CheckDefinition#deregisterAfter}
-     * @param onReportedStatus runs when the status of a TTL check has changed, so that it has to be saved
-     */
-    Registration(
+    /** Is told what the registrations of an agent cannot handle themselves. */
+    interface Owner {
+        /** A check has reached its limit, see {@link CheckDefinition#deregisterAfter}. */
+        void criticalTooLong(Registration registration);
+
+        /** The status of a TTL check has changed, so that it has to be saved. */
+        void reportedStatusChanged(Registration registration);
+    }
+
+    /** What all registrations of an agent use. */
+    record Shared(
             EventLoopExecutor loop,
             KeyValue store,
+            SharedLease.Pool leases,
             Probes probes,
             AgentIdentity agent,
             HostAddresses addresses,
-            ServiceDefinition declared,
-            boolean configured,
-            Consumer<Registration> onCriticalTooLong,
-            Runnable onReportedStatus) {
-        this.onReportedStatus = onReportedStatus;
-        this.loop = loop;
-        this.addresses = addresses;
+            Owner owner) {}
+
+    /**
+     * @param declared the definition; registration waits for its address if {@code addresses} does not know it yet
+     * @param configured whether the agent's configuration defines the service
+     */
+    Registration(Shared shared, ServiceDefinition declared, boolean configured) {
+        this.owner = shared.owner();
+        this.loop = shared.loop();
+        this.addresses = shared.addresses();
+        this.isNew = !configured;
         this.declared = declared;
         this.heapBytes = configured ? 0 : declared.heapBytes();
         this.configured = configured;
         this.definition = declared.at(HostAddresses.UNKNOWN);
-        this.checks = new HealthChecks(loop, probes, this::statusChanged);
-        this.criticalTimer = new CriticalTimer(loop, store, CriticalTimer.MIN_MS, () -> onCriticalTooLong.accept(this));
-        this.reconciler = new InstanceReconciler(loop, store, agent, this);
+        this.checks = new HealthChecks(loop, shared.probes(), this::statusChanged);
+        this.criticalTimer =
+                new CriticalTimer(loop, shared.store(), CriticalTimer.MIN_MS, () -> owner.criticalTooLong(this));
+        this.reconciler = new InstanceReconciler(loop, shared.store(), shared.leases(), shared.agent(), this);
         checks.define(name(), definition.checks());
     }
 
@@ -130,6 +142,7 @@ final class Registration implements InstanceReconciler.Desired {
 
     /** Continues with the state of an earlier run, before the first {@link #refresh}. */
     void resume(SavedInstance earlier) {
+        isNew = false;
         checks.resume(earlier.checks());
         reportedStatuses = statuses(earlier.checks());
         if (earlier.drained()) {
@@ -144,8 +157,9 @@ final class Registration implements InstanceReconciler.Desired {
                 .values().stream().map(ReportedStatus::status).toList();
     }
 
-    boolean is(String service, String id) {
-        return definition.name().equals(service) && id.equals(definition.id());
+    /** Returns the definition with the address of this host, or with a placeholder. */
+    ServiceDefinition definition() {
+        return definition;
     }
 
     ServiceDefinition declared() {
@@ -167,14 +181,15 @@ final class Registration implements InstanceReconciler.Desired {
     }
 
     LocalService view() {
+        SharedLease lease = reconciler.lease();
         return new LocalService(
                 instance(reconciler.agent()),
                 started,
                 configured,
                 maintenanceReason(),
                 reconciler.state(),
-                reconciler.lease().id(),
-                reconciler.lease().remainingSeconds(),
+                lease == null ? 0 : lease.id(),
+                lease == null ? 0 : lease.remainingSeconds(),
                 checks.views());
     }
 
@@ -205,7 +220,7 @@ final class Registration implements InstanceReconciler.Desired {
         if (!started) {
             started = true;
             checks.start();
-            reconciler.start();
+            reconciler.start(isNew);
         }
         statusChanged();
     }
@@ -214,7 +229,7 @@ final class Registration implements InstanceReconciler.Desired {
         List<Status> reported = statuses(checks.reported());
         if (!reported.equals(reportedStatuses)) {
             reportedStatuses = reported;
-            onReportedStatus.run();
+            owner.reportedStatusChanged(this);
         }
         withdrawn = withdrawn && !checks.status().getsTraffic();
         updateCriticalTimer();

@@ -9,6 +9,7 @@ import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -26,14 +27,20 @@ final class Registrations {
 
     private final Factory factory;
     private final boolean runtimeCommands;
-    private final List<Registration> all = new ArrayList<>();
+    private final Set<Registration> all = new LinkedHashSet<>();
+    private final RegistrationIndex byName =
+            new RegistrationIndex(definition -> Set.of(definition.name() + "/" + definition.id()));
+    private final List<RegistrationIndex> indexes = new ArrayList<>(List.of(byName));
     /** Completes when an instance has been deregistered, by service and id. */
     private final Map<String, Future<Void>> leaving = new HashMap<>();
     /** Saved maintenance modes of instances whose id is not known yet, because it depends on their address. */
     private final Map<String, String> savedMaintenance = new HashMap<>();
 
     private @Nullable String agentMaintenance;
-    private long leavingBytes;
+    /** Of all registrations, including those that are leaving. */
+    private long usedBytes;
+
+    private int usedChecks;
     private boolean started;
 
     /** Creates a registration that is not started yet. */
@@ -50,7 +57,33 @@ final class Registrations {
         this.factory = factory;
         this.runtimeCommands = runtimeCommands;
         requireDistinct(configured);
-        configured.forEach(definition -> all.add(factory.create(definition, true)));
+        configured.forEach(definition -> add(factory.create(definition, true)));
+    }
+
+    private void add(Registration registration) {
+        all.add(registration);
+        usedBytes += registration.heapBytes();
+        usedChecks += registration.declared().checks().size();
+        index(registration);
+    }
+
+    private void index(Registration registration) {
+        indexes.forEach(index -> index.put(registration));
+    }
+
+    /** Fills an index, and keeps it current. */
+    void addIndex(RegistrationIndex index) {
+        all.forEach(index::put);
+        indexes.add(index);
+    }
+
+    int size() {
+        return all.size();
+    }
+
+    /** Whether an instance is registered, and is not being deregistered. */
+    boolean contains(Registration registration) {
+        return all.contains(registration);
     }
 
     private static void requireDistinct(List<ServiceDefinition> definitions) {
@@ -79,7 +112,7 @@ final class Registrations {
             if (allowed.size() < definition.checks().size()) {
                 LOG.warn("{}: its command checks are dropped, because --enable-script-checks is not set", name);
             }
-            all.add(factory.create(definition.withChecks(allowed), false));
+            add(factory.create(definition.withChecks(allowed), false));
         }
         for (Registration registration : all) {
             SavedInstance earlier = saved.instances().get(registration.stableName());
@@ -132,6 +165,19 @@ final class Registrations {
                 instances);
     }
 
+    /** Returns the part of {@link #saved()} for an instance, or for the one that has its id now. */
+    SavedServices.Change saved(Registration changed, boolean redefined) {
+        Registration current = contains(changed) ? changed : find(changed.service(), changed.id());
+        return current == null
+                ? new SavedServices.Change(changed.stableName(), true, null, null, null)
+                : new SavedServices.Change(
+                        current.stableName(),
+                        redefined,
+                        redefined ? current.declared() : null,
+                        current.maintenance(),
+                        current.saved());
+    }
+
     /** Returns all registrations, without the instances that are being deregistered. */
     List<Registration> all() {
         return List.copyOf(all);
@@ -168,6 +214,7 @@ final class Registrations {
     void refresh() {
         for (Registration registration : all) {
             registration.refresh();
+            index(registration);
             String reason = savedMaintenance.remove(registration.name());
             if (reason != null) {
                 registration.setMaintenance(reason);
@@ -193,7 +240,7 @@ final class Registrations {
             requireBytes(named.heapBytes());
             Registration added = factory.create(named, false);
             added.setAgentMaintenance(agentMaintenance);
-            all.add(added);
+            add(added);
             startAfterDeparture(added, named.name() + "/" + id);
             return true;
         }
@@ -239,7 +286,12 @@ final class Registrations {
             return false;
         }
         requireBytes(definition.heapBytes() - registration.heapBytes());
+        usedBytes -= registration.heapBytes();
+        usedChecks +=
+                definition.checks().size() - registration.declared().checks().size();
         registration.change(definition);
+        usedBytes += registration.heapBytes();
+        index(registration);
         return true;
     }
 
@@ -258,10 +310,11 @@ final class Registrations {
         String key = registration.name();
         all.remove(registration);
         leaving.put(key, departure);
-        leavingBytes += registration.heapBytes();
+        indexes.forEach(index -> index.remove(registration));
+        usedChecks -= registration.declared().checks().size();
         return departure.onComplete(ignored -> {
             leaving.remove(key, departure);
-            leavingBytes -= registration.heapBytes();
+            usedBytes -= registration.heapBytes();
         });
     }
 
@@ -274,11 +327,10 @@ final class Registrations {
         }
     }
 
-    private @Nullable Registration find(String service, String id) {
-        return all.stream()
-                .filter(registration -> registration.is(service, id))
-                .findFirst()
-                .orElse(null);
+    @Nullable
+    Registration find(String service, String id) {
+        List<Registration> found = byName.find(service + "/" + id);
+        return found.isEmpty() ? null : found.get(0);
     }
 
     private void startAfterDeparture(Registration added, String key) {
@@ -291,10 +343,8 @@ final class Registrations {
     }
 
     private void requireBytes(long added) {
-        long used =
-                leavingBytes + all.stream().mapToLong(Registration::heapBytes).sum();
-        if (added > 0 && used + added > Footprint.maxRegistrationBytes()) {
-            throw Footprint.tooManyRegistrations(used);
+        if (added > 0 && usedBytes + added > Footprint.maxRegistrationBytes()) {
+            throw Footprint.tooManyRegistrations(usedBytes);
         }
     }
 
@@ -303,11 +353,8 @@ final class Registrations {
             throw new InvalidServiceException("this agent already has " + all.size()
                     + " services: deregister some, or register the service with another agent");
         }
-        int existing = all.stream()
-                .mapToInt(registration -> registration.declared().checks().size())
-                .sum();
-        if (checks > 0 && existing + checks > MAX_CHECKS) {
-            throw new InvalidServiceException("this agent already has " + existing
+        if (checks > 0 && usedChecks + checks > MAX_CHECKS) {
+            throw new InvalidServiceException("this agent already has " + usedChecks
                     + " health checks: remove some, or register the service with another agent");
         }
     }

@@ -9,7 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A lease, for example of the keys of one instance, renewed every third of its TTL. Holds at most one lease at a
+ * A lease that is renewed every third of its TTL. Holds at most one lease at a
  * time. Confined to its loop.
  */
 public final class RenewedLease {
@@ -20,8 +20,6 @@ public final class RenewedLease {
     private final KeyValue store;
     private final Runnable onLost;
     private long id;
-    private boolean inUse;
-    private int requestedSeconds;
     private @Nullable LeaseKeeper keeper;
 
     /** @param onLost runs on the loop when the store reports that the lease no longer exists */
@@ -40,27 +38,12 @@ public final class RenewedLease {
         return id != 0;
     }
 
-    /** Whether keys are attached to the lease. */
-    boolean inUse() {
-        return inUse;
-    }
-
-    void markInUse() {
-        inUse = true;
-    }
-
     long remainingSeconds() {
         return keeper == null ? 0 : keeper.remainingSeconds();
     }
 
-    /** Returns the TTL in the last request; the store may have granted a longer one. */
-    int requestedSeconds() {
-        return requestedSeconds;
-    }
-
     /** Requests a lease. */
     public Future<Void> grant(int ttlSeconds) {
-        requestedSeconds = ttlSeconds;
         return loop.withTimeout(CALL_TIMEOUT_MS, store.grant(ttlSeconds)).map(grant -> {
             long granted = grant.leaseId();
             stopRenewals();
@@ -72,25 +55,17 @@ public final class RenewedLease {
         });
     }
 
-    /**
-     * Stops renewing the lease without revoking it, because its keys are about to move to another lease. Returns its
-     * id.
-     */
+    /** Stops renewing the lease without revoking it, and returns its id. */
     long detach() {
         long detached = id;
         id = 0;
-        inUse = false;
         stopRenewals();
         return detached;
     }
 
     /** Revokes the lease and deletes its keys. Errors are ignored, because the lease then expires by TTL. */
     public Future<Void> revoke() {
-        return revoke(detach());
-    }
-
-    /** Revokes a detached lease. */
-    Future<Void> revoke(long detached) {
+        long detached = detach();
         if (detached == 0) {
             return Future.succeededFuture();
         }

@@ -25,16 +25,6 @@ record SavedInstance(String name, boolean drained, Map<String, ReportedStatus> c
         checks = Map.copyOf(checks);
     }
 
-    /** Returns the state with the later reports of {@code other} that have the same status. */
-    SavedInstance renewedBy(SavedInstance other) {
-        Map<String, ReportedStatus> renewed = new HashMap<>(checks);
-        renewed.replaceAll((id, saved) -> {
-            ReportedStatus later = other.checks.getOrDefault(id, saved);
-            return later.status() == saved.status() && later.atMs() >= saved.atMs() ? later : saved;
-        });
-        return new SavedInstance(name, drained, renewed);
-    }
-
     static void encode(Map<String, SavedInstance> instances, Writer out) throws IOException {
         out.write('{');
         String separator = "\n  ";
@@ -46,7 +36,7 @@ record SavedInstance(String name, boolean drained, Map<String, ReportedStatus> c
         out.write("\n}");
     }
 
-    private JsonObject encode() {
+    JsonObject encode() {
         JsonObject reports = new JsonObject();
         new TreeMap<>(checks)
                 .forEach((id, report) -> reports.put(
@@ -65,7 +55,7 @@ record SavedInstance(String name, boolean drained, Map<String, ReportedStatus> c
         return instances;
     }
 
-    private static SavedInstance decode(JsonObject json) {
+    static SavedInstance decode(JsonObject json) {
         Map<String, ReportedStatus> checks = new HashMap<>();
         JsonObject reports = json.getJsonObject("checks");
         for (String id : reports.fieldNames()) {

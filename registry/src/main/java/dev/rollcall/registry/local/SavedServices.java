@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -46,16 +47,69 @@ record SavedServices(
         instances = Map.copyOf(instances);
     }
 
-    /** Returns the state with later reports, see {@link SavedInstance#renewedBy}. */
-    SavedServices renewedBy(Map<String, SavedInstance> later) {
-        Map<String, SavedInstance> renewed = new HashMap<>(instances);
-        renewed.replaceAll((key, saved) -> saved.renewedBy(later.getOrDefault(key, saved)));
-        return new SavedServices(services, maintenance, agentMaintenance, renewed);
+    /**
+     * The new state of one instance.
+     *
+     * @param key see {@link Registration#stableName}
+     * @param redefined whether {@code service} replaces the saved definition
+     * @param service null if the instance is deregistered or configured, or is not redefined
+     * @param maintenance reason of its maintenance mode; null if it is off
+     */
+    record Change(
+            String key,
+            boolean redefined,
+            @Nullable ServiceDefinition service,
+            @Nullable String maintenance,
+            @Nullable SavedInstance instance) {
+        JsonObject encode() {
+            JsonObject json = new JsonObject().put("key", key);
+            if (redefined) {
+                json.put("service", service == null ? null : SavedServices.encode(service));
+            }
+            return json.put("maintenance", maintenance).put("instance", instance == null ? null : instance.encode());
+        }
+
+        /** @throws RuntimeException if a field is missing or invalid */
+        static Change decode(JsonObject json) {
+            JsonObject service = json.getJsonObject("service");
+            JsonObject instance = json.getJsonObject("instance");
+            return new Change(
+                    Objects.requireNonNull(json.getString("key")),
+                    json.containsKey("service"),
+                    service == null ? null : decodeService(service),
+                    json.getString("maintenance"),
+                    instance == null ? null : SavedInstance.decode(instance));
+        }
     }
 
-    /** Writes the JSON text in parts, because it can have many megabytes. */
-    void encode(Writer out) throws IOException {
-        out.write("{\n\"version\" : " + VERSION + ",\n\"services\" : [");
+    /** Returns the state after changes. */
+    SavedServices with(List<Change> changes) {
+        Map<String, ServiceDefinition> defined = new LinkedHashMap<>();
+        services.forEach(service -> defined.put(service.name() + "/" + service.id(), service));
+        Map<String, String> modes = new HashMap<>(maintenance);
+        Map<String, SavedInstance> states = new HashMap<>(instances);
+        for (Change change : changes) {
+            if (change.redefined()) {
+                defined.compute(change.key(), (key, earlier) -> change.service());
+            }
+            SavedInstance earlier = states.remove(change.key());
+            modes.remove(earlier == null ? change.key() : earlier.name());
+            SavedInstance instance = change.instance();
+            if (instance != null) {
+                states.put(change.key(), instance);
+                modes.compute(instance.name(), (name, none) -> change.maintenance());
+            }
+        }
+        return new SavedServices(List.copyOf(defined.values()), modes, agentMaintenance, states);
+    }
+
+    /**
+     * Writes the JSON text in parts, because it can have many megabytes.
+     *
+     * @param id names this content in the {@link Journal}
+     */
+    void encode(Writer out, long id) throws IOException {
+        out.write("{\n\"version\" : " + VERSION + ",\n\"id\" : " + id + ",\n\"services\" : [");
         String separator = " ";
         for (ServiceDefinition service : services) {
             out.write(separator + encode(service).encodePrettily());
@@ -68,8 +122,14 @@ record SavedServices(
         out.write("\n}\n");
     }
 
+    /** Returns the changes that follow the content with an id. */
+    @FunctionalInterface
+    interface Changes {
+        List<Change> after(long id) throws IOException;
+    }
+
     /** @throws InvalidServiceException if the text is damaged or has another version */
-    static SavedServices decode(String text) {
+    static SavedServices decode(String text, Changes changes) throws IOException {
         try {
             JsonObject json = new JsonObject(text);
             Integer version = json.getInteger("version");
@@ -77,10 +137,13 @@ record SavedServices(
                 throw new InvalidServiceException("its version is " + version + ", this agent reads " + VERSION);
             }
             return new SavedServices(
-                    objects(json, "services").map(SavedServices::decode).toList(),
-                    texts(json, "maintenance"),
-                    json.getString("agentMaintenance"),
-                    SavedInstance.decodeAll(json.getJsonObject("instances", new JsonObject())));
+                            objects(json, "services")
+                                    .map(SavedServices::decodeService)
+                                    .toList(),
+                            texts(json, "maintenance"),
+                            json.getString("agentMaintenance"),
+                            SavedInstance.decodeAll(json.getJsonObject("instances", new JsonObject())))
+                    .with(changes.after(json.getLong("id", 0L)));
         } catch (DecodeException | ClassCastException | NullPointerException | IllegalArgumentException malformed) {
             // JsonObject reports nulls and values of the wrong type with these exceptions.
             throw new InvalidServiceException("it is not valid: " + malformed.getMessage());
@@ -107,7 +170,7 @@ record SavedServices(
                 .put("consul", service.consul());
     }
 
-    private static ServiceDefinition decode(JsonObject json) {
+    private static ServiceDefinition decodeService(JsonObject json) {
         List<CheckDefinition> checks =
                 objects(json, "checks").map(SavedServices::decodeCheck).toList();
         return new ServiceDefinition(

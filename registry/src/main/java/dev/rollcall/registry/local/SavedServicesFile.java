@@ -18,26 +18,48 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import java.util.function.Supplier;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file with the {@link SavedServices} of an agent. Each save replaces it atomically and syncs it; changes during a
- * save share the next one. A lock file prevents that two agents with the same data directory take each other's services.
- * Confined to its loop, except {@link #read}.
+ * The file with the {@link SavedServices} of an agent. A save replaces it atomically and syncs it; changes during a save
+ * share the next one. With many services, a save appends to its {@link Journal} instead, until that is as large as the file.
+ * A lock file prevents that two agents with the same data directory take each other's services. Confined to its loop,
+ * except {@link #read}.
  */
 final class SavedServicesFile {
+    /** Up to this number of services, the file alone has all that matters. */
+    static final int FEW_SERVICES = 8;
+
     private static final Logger LOG = LoggerFactory.getLogger(SavedServicesFile.class);
+    private static final long MIN_JOURNAL_BYTES = 256 << 10;
+    private static final long RENEWALS_MS = 1_000;
 
     private final EventLoopExecutor loop;
     private final Path path;
-    private final Supplier<SavedServices> content;
-    private final ReportsFile reports;
+    private final Registrations content;
+    private final Journal journal;
     private final List<Waiter> waiters = new ArrayList<>();
+    /** Instances with unwritten changes, and whether their definition is among these. */
+    private final Map<Registration, Boolean> unwritten = new LinkedHashMap<>();
+    /** Whether the next save has to replace the file. */
+    private boolean outdated = true;
+
+    private boolean renewalsThrottled;
+    private boolean renewalsDue;
+    private boolean closed;
+    /** Used by one save at a time. */
+    private volatile long id;
+
+    private volatile long fileBytes;
+    private volatile long journalBytes;
     /** Number of changes so far, and the number at the last successful save. */
     private long changes;
 
@@ -50,15 +72,11 @@ final class SavedServicesFile {
     /** A caller that waits until its change is saved. */
     private record Waiter(long change, Promise<Void> saved) {}
 
-    /** @param content returns the current state, on the loop */
-    SavedServicesFile(EventLoopExecutor loop, Path path, Supplier<SavedServices> content) {
+    SavedServicesFile(EventLoopExecutor loop, Path path, Registrations content) {
         this.loop = loop;
         this.path = path;
         this.content = content;
-        this.reports = new ReportsFile(
-                loop,
-                path.resolveSibling(path.getFileName() + ".reports"),
-                () -> content.get().instances());
+        this.journal = new Journal(path.resolveSibling(path.getFileName() + ".journal"));
     }
 
     /**
@@ -76,7 +94,7 @@ final class SavedServicesFile {
             return SavedServices.NONE;
         }
         try {
-            return SavedServices.decode(Files.readString(path)).renewedBy(reports.read());
+            return SavedServices.decode(Files.readString(path), journal::read);
         } catch (IOException | InvalidServiceException damaged) {
             Path aside = path.resolveSibling(path.getFileName() + ".damaged");
             try {
@@ -118,9 +136,12 @@ final class SavedServicesFile {
 
     /** Writes what is pending and releases the lock. No save may follow. Never fails. */
     Future<Void> close() {
-        return Future.join(saveOrWarn(false), reports.flush())
-                .onComplete(ignored -> unlock())
-                .mapEmpty();
+        if (lock != null && (saving || journalBytes > 0 || !unwritten.isEmpty())) {
+            // Leaves no journal.
+            changed();
+        }
+        closed = true;
+        return saveOrWarn().onComplete(ignored -> unlock());
     }
 
     private void unlock() {
@@ -128,27 +149,52 @@ final class SavedServicesFile {
         if (open != null) {
             try {
                 open.close();
+                journal.close();
             } catch (IOException e) {
                 LOG.debug("cannot close the lock file", e);
             }
         }
     }
 
-    /** Records a change, which the next {@link #save} writes. */
+    /** Records a change of any content, which the next {@link #save} writes. */
     void changed() {
         changes++;
+        outdated = true;
     }
 
-    /** Records a report that has renewed the TTL of a check; it needs no {@link #save}. */
-    void renewed() {
+    /** Records a change of one instance, which the next {@link #save} writes. */
+    void changed(Registration registration, boolean redefined) {
+        changes++;
+        outdated |= content.size() <= FEW_SERVICES;
+        unwritten.merge(registration, redefined, Boolean::logicalOr);
+    }
+
+    /**
+     * Records a report that has only renewed the TTL of a check. These are frequent, so they are written at most once a
+     * second and not synced: the page cache outlasts the process. If they are lost, a TTL ends early.
+     */
+    void renewed(Registration registration) {
         if (lock != null) {
-            reports.renewed();
+            unwritten.putIfAbsent(registration, false);
+            writeRenewals();
+        }
+    }
+
+    private void writeRenewals() {
+        if (!renewalsThrottled && !unwritten.isEmpty() && !closed) {
+            renewalsThrottled = true;
+            renewalsDue = true;
+            loop.after(RENEWALS_MS, () -> {
+                renewalsThrottled = false;
+                writeRenewals();
+            });
+            write();
         }
     }
 
     /** Like {@link #save}, but logs a failure: drains and reports also work without a writable data directory. */
-    Future<Void> saveOrWarn(boolean changed) {
-        return save(changed).onSuccess(ignored -> failureLogged = false).otherwise(cause -> {
+    Future<Void> saveOrWarn() {
+        return save().onSuccess(ignored -> failureLogged = false).otherwise(cause -> {
             if (!failureLogged) {
                 failureLogged = true;
                 LOG.warn("a restart of the agent loses drains and the statuses of TTL checks: {}", cause.getMessage());
@@ -157,15 +203,8 @@ final class SavedServicesFile {
         });
     }
 
-    /**
-     * Completes when all changes so far are on disk; at once if they already are.
-     *
-     * @param changed whether to record a change first
-     */
-    Future<Void> save(boolean changed) {
-        if (changed) {
-            changed();
-        }
+    /** Completes when all changes so far are on disk; at once if they already are. */
+    Future<Void> save() {
         if (savedChanges == changes) {
             return Future.succeededFuture();
         }
@@ -176,18 +215,16 @@ final class SavedServicesFile {
     }
 
     private void write() {
-        if (saving || waiters.isEmpty()) {
+        if (saving || (waiters.isEmpty() && !renewalsDue)) {
             return;
         }
         saving = true;
+        renewalsDue = false;
         long included = changes;
-        SavedServices current = content.get();
-        loop.blocking(() -> {
-                    replace(current);
-                    return null;
-                })
+        loop.blocking(nextWrite())
                 .onComplete(result -> loop.run(() -> {
                     saving = false;
+                    outdated |= result.failed();
                     if (result.succeeded()) {
                         savedChanges = included;
                     }
@@ -206,6 +243,25 @@ final class SavedServicesFile {
                 }));
     }
 
+    /** Takes the unwritten changes. The task returns the size of the journal. */
+    private Callable<Long> nextWrite() {
+        if (outdated || journalBytes > Math.max(MIN_JOURNAL_BYTES, fileBytes)) {
+            outdated = false;
+            unwritten.clear();
+            SavedServices current = content.saved();
+            return () -> {
+                replace(current);
+                journal.delete();
+                return journalBytes = 0;
+            };
+        }
+        List<SavedServices.Change> appended = new ArrayList<>();
+        unwritten.forEach((registration, redefined) -> appended.add(content.saved(registration, redefined)));
+        unwritten.clear();
+        boolean sync = savedChanges != changes;
+        return () -> journalBytes = journal.append(id, appended, sync);
+    }
+
     /** Writes in small parts: each thread keeps a direct buffer of the size of its largest write. */
     static Writer writer(FileChannel file) {
         return new BufferedWriter(new OutputStreamWriter(Channels.newOutputStream(file), StandardCharsets.UTF_8));
@@ -220,17 +276,29 @@ final class SavedServicesFile {
         lock();
         Path next = path.resolveSibling(path.getFileName() + ".next");
         Files.deleteIfExists(next);
-        // Health checks can contain credentials.
-        try (FileChannel file = FileChannel.open(
-                next,
-                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
+        // Exact in each parser of JSON.
+        id = ThreadLocalRandom.current().nextLong(1, 1L << 53);
+        try (FileChannel file = create(next)) {
             Writer out = writer(file);
-            saved.encode(out);
+            saved.encode(out, id);
             out.flush();
             file.force(true);
+            fileBytes = file.position();
         }
         Files.move(next, path, StandardCopyOption.ATOMIC_MOVE);
+        syncDirectoryOf(path);
+    }
+
+    /** Creates a file that only its owner can read, because health checks can contain credentials. */
+    static FileChannel create(Path file) throws IOException {
+        return FileChannel.open(
+                file,
+                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+    }
+
+    static void syncDirectoryOf(Path file) throws IOException {
+        Path directory = file.toAbsolutePath().getParent();
         if (directory != null) {
             try (FileChannel entries = FileChannel.open(directory, StandardOpenOption.READ)) {
                 entries.force(true);

@@ -14,7 +14,7 @@ import java.util.function.Consumer;
  * <p>{@link #listStale}, {@link #range} and {@link #leaseExists} are optional, and fail with code 12 (UNIMPLEMENTED) by
  * default. Without the first, the endpoint table stays empty until the store has a quorum. Only the history of
  * instances needs the other two. {@link #sample} is optional too: without it, all instances are listed again whenever
- * their watch ends.
+ * their watch ends. So is {@link #leaseKeys}: without it, a record that could not be deleted lasts until the agent stops.
  */
 public interface KeyValue {
 
@@ -191,6 +191,11 @@ public interface KeyValue {
     /** Whether a lease exists. Does not renew it. */
     default Future<Boolean> leaseExists(long leaseId) {
         return unimplemented("leaseExists");
+    }
+
+    /** Returns the keys that are attached to a lease; none if it does not exist. */
+    default Future<List<String>> leaseKeys(long leaseId) {
+        return unimplemented("leaseKeys");
     }
 
     /** Revokes a lease and deletes its keys. Succeeds if the lease is unknown. */

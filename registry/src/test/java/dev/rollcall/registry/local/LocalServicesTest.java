@@ -120,14 +120,14 @@ class LocalServicesTest {
     }
 
     @Test
-    void restoresDeletedKeysUnderNewLease() {
+    void restoresDeletedKeysInOneRevision() {
         startPassing("n1", 1);
         long first = store.leases().get(0);
         store.delete(INSTANCE, ENDPOINT);
         Await.until("both are back", () -> store.get(ENDPOINT) != null && store.get(INSTANCE) != null);
         assertEquals(BOTH_WRITTEN, last().summary());
-        Await.until("the old lease is revoked", () -> !store.leases().contains(first));
-        assertNotNull(store.get(ENDPOINT), "no key was attached to the old lease");
+        assertEquals(List.of(first), store.leases());
+        assertEquals(first, pair(ENDPOINT).lease());
     }
 
     @Test
@@ -176,15 +176,10 @@ class LocalServicesTest {
     }
 
     @Test
-    void revokesLeaseIfRegistrationResponseIsLost() {
+    void keepsOneLeaseIfRegistrationResponseIsLost() {
         store.losingResponses(true);
         start("n1", 1);
-        Await.until(
-                "several leases were tried",
-                () -> store.commits().stream()
-                                .filter(commit -> commit.summary().contains("-" + INSTANCE))
-                                .count()
-                        >= 2);
+        Await.until("written", () -> store.get(INSTANCE) != null);
         store.losingResponses(false);
         awaitStatus(Status.PASSING);
         Await.until("one lease is left", () -> store.leases().size() == 1);

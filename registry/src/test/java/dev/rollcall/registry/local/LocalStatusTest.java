@@ -124,7 +124,7 @@ class LocalStatusTest {
         register(ttl().initialStatus(Status.PASSING));
         clock.advance(ofMinutes(5));
         report(Status.PASSING, "");
-        Files.writeString(file().resolveSibling("services.json.reports"), "{\"web/");
+        Files.writeString(file().resolveSibling("services.json.journal"), "{\"web/");
         restartAfter(ofMinutes(4));
         assertEquals(Status.PASSING, instance().status());
         clock.advance(ofSeconds(61));

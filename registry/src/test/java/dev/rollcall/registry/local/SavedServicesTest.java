@@ -182,8 +182,8 @@ class SavedServicesTest {
                         new SavedInstance("web/1", true, Map.of("c", new ReportedStatus(Status.WARNING, "slow", 7)))));
         for (SavedServices content : List.of(saved, SavedServices.NONE)) {
             StringWriter text = new StringWriter();
-            content.encode(text);
-            assertEquals(content, SavedServices.decode(text.toString()));
+            content.encode(text, 1);
+            assertEquals(content, SavedServices.decode(text.toString(), id -> List.of()));
         }
     }
 

@@ -59,6 +59,11 @@ public final class EtcdKeyValue implements KeyValue {
     }
 
     @Override
+    public Future<List<String>> leaseKeys(long leaseId) {
+        return store.leaseKeys(leaseId);
+    }
+
+    @Override
     public Future<Void> revoke(long leaseId) {
         return store.revoke(leaseId);
     }

@@ -115,6 +115,16 @@ public final class EtcdKeyValue implements KeyValue {
     }
 
     @Override
+    public Future<List<String>> leaseKeys(long leaseId) {
+        LeaseTimeToLiveRequest request =
+                LeaseTimeToLiveRequest.newBuilder().setID(leaseId).setKeys(true).build();
+        return translated(client.call(EtcdMethod.LEASE_TIME_TO_LIVE, request, LeaseTimeToLiveResponse.parser())
+                .map(lease -> lease.getKeysList().stream()
+                        .map(ByteString::toStringUtf8)
+                        .toList()));
+    }
+
+    @Override
     public Future<Void> revoke(long leaseId) {
         return translated(client.revoke(leaseId)
                 .<Void>mapEmpty()

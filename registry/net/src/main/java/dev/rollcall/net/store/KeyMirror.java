@@ -47,6 +47,7 @@ public final class KeyMirror<C> {
     private enum Mode {
         RANGE,
         KEYS,
+        AUDITED_KEYS,
         CHANGES
     }
 
@@ -154,6 +155,16 @@ public final class KeyMirror<C> {
     }
 
     /**
+     * Creates a mirror like {@link #ofKeys} that causes no calls while its watch is open. Its owner has to notice missed
+     * changes, and to {@link #start} it again.
+     */
+    public static <C> KeyMirror<C> ofAuditedKeys(
+            EventLoop loop, KeySource<C> source, Listener<C> listener, BiConsumer<Long, List<C>> lists) {
+        return new KeyMirror<>(
+                Mode.AUDITED_KEYS, loop, source, listener, () -> new Collected<>(new ArrayList<>(), lists));
+    }
+
+    /**
      * Creates a mirror that never lists, and causes no calls while its watch is open.
      *
      * @param afterRevision revision after which changes are delivered; 0 for changes from now on
@@ -178,6 +189,12 @@ public final class KeyMirror<C> {
             revision = 0;
             list(loads.get());
         }
+    }
+
+    /** Starts a mirror {@link #ofAuditedKeys} without a list, because its owner knows the keys as of this revision. */
+    public void startAfter(long known) {
+        revision = known;
+        watch();
     }
 
     /** Lists the keys again, unless a list is being read or is due anyway. */
@@ -237,7 +254,7 @@ public final class KeyMirror<C> {
     }
 
     private void resume() {
-        if (mode == Mode.KEYS || revision == 0) {
+        if (mode == Mode.KEYS || mode == Mode.AUDITED_KEYS || revision == 0) {
             start();
             return;
         }
@@ -275,12 +292,18 @@ public final class KeyMirror<C> {
             }
         });
         watch = opened;
-        await(opened.opened(), none -> verify(expected, this::opened));
+        await(opened.opened(), none -> {
+            if (mode == Mode.AUDITED_KEYS) {
+                opened(0);
+            } else {
+                verify(expected, sample -> opened(sample.storeId()));
+            }
+        });
     }
 
-    private void opened(Sample sample) {
-        boolean identified = storeId != 0 && storeId == sample.storeId();
-        storeId = sample.storeId();
+    private void opened(long sampledId) {
+        boolean identified = storeId != 0 && storeId == sampledId;
+        storeId = sampledId;
         verified = true;
         failure = null;
         openedNanos = loop.nanoTime();

@@ -3,23 +3,24 @@ package dev.rollcall.agent.http.consul;
 import dev.rollcall.agent.http.Parameters;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.registry.Registry;
-import dev.rollcall.registry.check.CheckView;
 import dev.rollcall.registry.dns.DerivedLabel;
 import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Future;
 import io.vertx.ext.web.RoutingContext;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** Routes below {@code /v1/agent} that register services and checks with this agent, and change their status. */
 final class RegistrationRoutes {
@@ -29,60 +30,57 @@ final class RegistrationRoutes {
     private final LocalServices services;
     private final TableSync table;
     private final String agent;
+    private final Function<String, Future<List<LocalService>>> byLabel;
+    private final Function<String, Future<List<LocalService>>> byCheck;
 
     /** @param agent name of this agent */
     RegistrationRoutes(Registry registry, String agent) {
         this.services = registry.services();
         this.table = new TableSync(registry);
         this.agent = agent;
+        // A saved service can have a label from another name of the agent, and a configured one has its own.
+        this.byLabel = services.index(service ->
+                Set.of(DerivedLabel.ofInstance(idOf(service.consul(), String.valueOf(service.id())), agent)));
+        this.byCheck = services.index(
+                service -> service.checks().stream().map(CheckDefinition::id).collect(Collectors.toSet()));
     }
 
-    /** A local service with the id that it was registered with. */
-    private record Registered(LocalService service, String id) {
-        String label() {
-            return service.instance().id();
-        }
-
-        String name() {
-            return service.instance().service();
-        }
+    /** Returns the id that a service was registered with. */
+    private static String idOf(String attributes, String label) {
+        return Attributes.parse(attributes).text(Attributes.ID, label);
     }
 
     void register(RoutingContext context) {
         ServiceDefinition definition = ServiceBody.parse(JsonBody.of(context), agent);
         boolean replace = Parameters.flag(context, "replace-existing-checks");
         String label = Objects.requireNonNull(definition.id());
-        Future<Void> registered = requireNotConfigured(label)
-                .compose(ignored -> services.register(definition, !replace))
+        Future<Void> registered = byLabel.apply(label)
+                .compose(same -> {
+                    same.forEach(RegistrationRoutes::requireNotConfigured);
+                    return services.register(definition, !replace);
+                })
                 .compose(ignored -> deregisterOthers(definition.name(), label))
                 .compose(ignored -> table.await(definition.name(), label));
         respond(context, registered);
     }
 
-    private Future<Void> requireNotConfigured(String label) {
-        return services.list().map(all -> {
-            for (LocalService other : all) {
-                String id = other.instance().id();
-                if (other.configured() && DerivedLabel.ofInstance(id, agent).equals(label)) {
-                    throw new InvalidServiceException(
-                            "service ID \"" + id
-                                    + "\" is defined by the agent's flags or services file: change it there, or use another ID");
-                }
-            }
-            return null;
-        });
+    private static void requireNotConfigured(LocalService service) {
+        if (service.configured()) {
+            throw new InvalidServiceException(
+                    "service ID \"" + service.instance().id()
+                            + "\" is defined by the agent's flags or services file: change it there, or use another ID");
+        }
     }
 
     /** Deregisters the service that had the same id before: an id is unique on an agent, and not only in a service. */
     private Future<Void> deregisterOthers(String name, String label) {
-        return registered()
-                .compose(all -> Future.join(all.stream()
-                                .filter(other -> DerivedLabel.ofInstance(other.id(), agent)
-                                                .equals(label)
-                                        && !(other.name().equals(name)
-                                                && other.label().equals(label))
-                                        && !other.service().configured())
-                                .map(other -> withinTime(services.deregister(other.name(), other.label())))
+        return byLabel.apply(label)
+                .compose(same -> Future.join(same.stream()
+                                .filter(other -> !other.configured())
+                                .map(LocalService::instance)
+                                .filter(other -> !(other.service().equals(name)
+                                        && other.id().equals(label)))
+                                .map(other -> withinTime(services.deregister(other.service(), other.id())))
                                 .toList())
                         .mapEmpty());
     }
@@ -91,7 +89,7 @@ final class RegistrationRoutes {
         withService(
                 context,
                 context.pathParam("id"),
-                service -> withinTime(services.deregister(service.name(), service.label())));
+                service -> withinTime(services.deregister(service.service(), service.id())));
     }
 
     void maintenance(RoutingContext context) {
@@ -99,16 +97,17 @@ final class RegistrationRoutes {
                 context,
                 context.pathParam("id"),
                 service -> services.setMaintenance(
-                        service.name(), service.label(), required(context, "enable"), reason(context)));
+                        service.service(), service.id(), required(context, "enable"), reason(context)));
     }
 
     /** Maintenance mode of this agent, which applies to all its services. */
     void agentMaintenance(RoutingContext context) {
         boolean enable = required(context, "enable");
         Future<?> shown = services.setAgentMaintenance(enable, reason(context))
-                .compose(ignored -> registered())
+                .compose(ignored -> services.list())
                 .compose(all -> Future.join(all.stream()
-                        .map(service -> table.await(service.name(), service.label()))
+                        .map(LocalService::instance)
+                        .map(service -> table.await(service.service(), service.id()))
                         .toList()));
         respond(context, shown);
     }
@@ -124,12 +123,12 @@ final class RegistrationRoutes {
                     "Missing ServiceID: checks of the node itself are not supported, only checks of a service");
         }
         CheckDefinition check = CheckBody.parse(body, body.text("Name"), "");
-        withService(context, serviceId, service -> services.addCheck(service.name(), service.label(), check));
+        withService(context, serviceId, service -> services.addCheck(service.service(), service.id(), check));
     }
 
     void deregisterCheck(RoutingContext context) {
         String id = context.pathParam("id");
-        respond(context, withCheck(id, service -> services.removeCheck(service.name(), service.label(), id)));
+        respond(context, withCheck(id, service -> services.removeCheck(service.service(), service.id(), id)));
     }
 
     /** Sets the status of a TTL check, with the parameter {@code note} as its output. */
@@ -154,38 +153,27 @@ final class RegistrationRoutes {
         String id = context.pathParam("id");
         respond(
                 context,
-                withCheck(id, service -> services.report(service.name(), service.label(), id, status, output)));
+                withCheck(id, service -> services.report(service.service(), service.id(), id, status, output)));
     }
 
-    private void withService(RoutingContext context, String id, Function<Registered, Future<Void>> change) {
+    private void withService(RoutingContext context, String id, Function<Instance, Future<Void>> change) {
         respond(context, change(service(id), change));
     }
 
-    private Future<Void> change(Future<Registered> target, Function<Registered, Future<Void>> change) {
+    private Future<Void> change(Future<Instance> target, Function<Instance, Future<Void>> change) {
         return target.compose(
-                service -> change.apply(service).compose(done -> table.await(service.name(), service.label())));
+                service -> change.apply(service).compose(done -> table.await(service.service(), service.id())));
     }
 
-    private Future<List<Registered>> registered() {
-        return services.list().map(all -> {
-            List<Registered> registered = new ArrayList<>();
-            for (LocalService service : all) {
-                Attributes attributes =
-                        Attributes.parse(service.instance().details().consul());
-                registered.add(new Registered(
-                        service,
-                        attributes.text(Attributes.ID, service.instance().id())));
-            }
-            return registered;
-        });
-    }
-
-    private Future<Registered> service(String id) {
-        return registered()
-                .map(all -> all.stream()
-                        .filter(service -> service.id().equals(id))
+    private Future<Instance> service(String id) {
+        return byLabel.apply(DerivedLabel.ofInstance(id, agent))
+                .map(same -> same.stream()
                         // A saved service can have an id that the configuration got later.
-                        .min(Comparator.comparing(service -> service.service().configured()))
+                        .sorted(Comparator.comparing(LocalService::configured))
+                        .map(LocalService::instance)
+                        .filter(instance ->
+                                idOf(instance.details().consul(), instance.id()).equals(id))
+                        .findFirst()
                         .orElseThrow(() -> new RejectedException(
                                 404,
                                 "Unknown service ID \"" + id
@@ -193,13 +181,10 @@ final class RegistrationRoutes {
     }
 
     /** Changes each service that has a check with this id. */
-    private Future<Void> withCheck(String id, Function<Registered, Future<Void>> change) {
-        return registered().compose(all -> {
+    private Future<Void> withCheck(String id, Function<Instance, Future<Void>> change) {
+        return byCheck.apply(id).compose(all -> {
             List<Future<Void>> changes = all.stream()
-                    .filter(service -> service.service().checks().stream()
-                            .map(CheckView::id)
-                            .anyMatch(id::equals))
-                    .map(service -> change(Future.succeededFuture(service), change))
+                    .map(service -> change(Future.succeededFuture(service.instance()), change))
                     .toList();
             if (changes.isEmpty()) {
                 throw new RejectedException(

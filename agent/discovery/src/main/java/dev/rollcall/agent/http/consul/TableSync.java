@@ -9,7 +9,10 @@ import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.Subscription;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -53,22 +56,22 @@ final class TableSync {
     }
 
     private Future<Boolean> isShown(String service, String id) {
-        return services.list()
-                .compose(all -> table.find(service)
+        return services.find(service, id)
+                .compose(local -> table.find(service)
                         .map(found -> found.view().instances())
                         .otherwise(List.of())
-                        .map(listed -> {
-                            for (LocalService local : all) {
-                                Instance instance = local.instance();
-                                if (instance.service().equals(service)
-                                        && instance.id().equals(id)) {
-                                    return !local.addressKnown()
-                                            || local.state() == RegistrationState.CONFLICT
-                                            || listed.contains(instance);
-                                }
-                            }
-                            return listed.stream()
-                                    .noneMatch(instance -> instance.id().equals(id));
-                        }));
+                        .map(listed -> isShown(local, id, listed)));
+    }
+
+    /** @param listed sorted by id */
+    private static boolean isShown(Optional<LocalService> local, String id, List<Instance> listed) {
+        if (local.isEmpty()) {
+            return listed.stream().noneMatch(instance -> instance.id().equals(id));
+        }
+        LocalService service = local.get();
+        int at = Collections.binarySearch(listed, service.instance(), Comparator.comparing(Instance::id));
+        return !service.addressKnown()
+                || service.state() == RegistrationState.CONFLICT
+                || (at >= 0 && listed.get(at).equals(service.instance()));
     }
 }

@@ -1,0 +1,173 @@
+package dev.rollcall.registry.local;
+
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValueException;
+import io.vertx.core.Future;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The lease of all instances of an agent that have the same TTL. It is granted again when it is lost, and revoked when its
+ * last holder leaves. Confined to its loop.
+ *
+ * <p>A key that no holder wants would never expire: its deletion can fail, a write can arrive late, and a restore can bring
+ * it back. So an audit compares the keys of the lease with those of the holders, each minute and after such events. It also
+ * finds changes that a watch has missed.
+ */
+final class SharedLease {
+    private static final Logger LOG = LoggerFactory.getLogger(SharedLease.class);
+    private static final long CALL_TIMEOUT_MS = 5_000;
+    private static final long AUDIT_INTERVAL_MS = 60_000;
+    private static final long DOUBT_MS = 1_000;
+    /** By then, a write of a holder that has left was applied or is lost. */
+    private static final long LATE_WRITE_MS = 10_000;
+
+    private final Pool pool;
+    private final EventLoopExecutor loop;
+    private final int ttlSeconds;
+    private final RenewedLease lease;
+    private final StrayKeys strays;
+    private final Set<Holder> holders = new LinkedHashSet<>();
+    private Future<Void> granted = Future.succeededFuture();
+    private long auditTimer = -1;
+    private long auditNanos;
+
+    /** An instance with keys on the lease. */
+    interface Holder {
+        /** Returns the keys that may be attached to the lease. */
+        List<String> keys();
+
+        /** Reads the keys again, unless exactly those that it knows to be attached to this lease are among these. */
+        void compare(long lease, Set<String> attached);
+
+        void leaseLost();
+    }
+
+    /** The leases of one agent. */
+    static final class Pool {
+        private final EventLoopExecutor loop;
+        private final KeyValue store;
+        private final Map<Integer, SharedLease> byTtl = new HashMap<>();
+
+        Pool(EventLoopExecutor loop, KeyValue store) {
+            this.loop = loop;
+            this.store = store;
+        }
+
+        /** Returns the lease with this TTL, which may have to be {@linkplain #grant granted}. */
+        SharedLease join(int ttlSeconds, Holder holder) {
+            SharedLease lease = byTtl.computeIfAbsent(ttlSeconds, ttl -> new SharedLease(this, ttl));
+            lease.holders.add(holder);
+            lease.strays.keep(holder.keys());
+            return lease;
+        }
+    }
+
+    private SharedLease(Pool pool, int ttlSeconds) {
+        this.pool = pool;
+        this.loop = pool.loop;
+        this.ttlSeconds = ttlSeconds;
+        this.lease = new RenewedLease(loop, pool.store, this::lost);
+        this.strays = new StrayKeys(loop, pool.store, lease::id);
+    }
+
+    /** Returns the lease id, 0 before it is granted. */
+    long id() {
+        return lease.id();
+    }
+
+    int ttlSeconds() {
+        return ttlSeconds;
+    }
+
+    long remainingSeconds() {
+        return lease.remainingSeconds();
+    }
+
+    /** Requests the lease, unless another holder has done so. */
+    Future<Void> grant() {
+        if (granted.isComplete()) {
+            granted = lease.grant(ttlSeconds).compose(ignored -> {
+                auditWithin(AUDIT_INTERVAL_MS);
+                return holders.isEmpty() ? lease.revoke() : Future.succeededFuture();
+            });
+        }
+        return granted;
+    }
+
+    /** Deletes the keys of a holder that are attached to the lease. Never fails: a later audit or the TTL ends them then. */
+    Future<Void> leave(Holder holder) {
+        holders.remove(holder);
+        if (holders.isEmpty()) {
+            pool.byTtl.remove(ttlSeconds, this);
+            return lease.revoke();
+        }
+        auditWithin(LATE_WRITE_MS);
+        return strays.delete(holder.keys());
+    }
+
+    /** The store has refused a write, because it does not know this lease. */
+    void notFound(long id) {
+        if (id == lease.id()) {
+            lease.detach();
+            lost();
+        }
+    }
+
+    private void lost() {
+        LOG.warn("the lease of this agent's instances expired or was revoked, registering {} again", holders.size());
+        List.copyOf(holders).forEach(Holder::leaseLost);
+    }
+
+    /** The store may have been restored. */
+    void auditSoon() {
+        auditWithin(DOUBT_MS);
+    }
+
+    private void auditWithin(long delayMs) {
+        long dueNanos = loop.nanoTime() + delayMs * 1_000_000;
+        if (auditTimer == -1 || dueNanos - auditNanos < 0) {
+            loop.cancel(auditTimer);
+            auditNanos = dueNanos;
+            auditTimer = loop.after(delayMs, this::audit);
+        }
+    }
+
+    private void audit() {
+        auditTimer = -1;
+        long id = lease.id();
+        if (id == 0) {
+            return;
+        }
+        auditWithin(AUDIT_INTERVAL_MS);
+        loop.withTimeout(CALL_TIMEOUT_MS, pool.store.leaseKeys(id))
+                .compose(keys -> id == lease.id() ? compare(id, keys) : Future.succeededFuture())
+                .onFailure(cause -> {
+                    if (cause instanceof KeyValueException refused && refused.isUnimplemented()) {
+                        List.copyOf(holders).forEach(holder -> holder.compare(id, Set.of()));
+                    } else {
+                        auditWithin(LATE_WRITE_MS / 2);
+                    }
+                });
+    }
+
+    private Future<Void> compare(long id, List<String> keys) {
+        Set<String> attached = new HashSet<>(keys);
+        Set<String> unwanted = new LinkedHashSet<>(keys);
+        for (Holder holder : List.copyOf(holders)) {
+            holder.compare(id, attached);
+            holder.keys().forEach(unwanted::remove);
+        }
+        if (!unwanted.isEmpty()) {
+            auditWithin(LATE_WRITE_MS / 2);
+        }
+        return strays.delete(unwanted);
+    }
+}
