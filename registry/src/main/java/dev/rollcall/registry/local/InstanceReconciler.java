@@ -14,11 +14,13 @@ import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Put;
 import dev.rollcall.registry.port.KeyValueException;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,6 +53,11 @@ final class InstanceReconciler implements SharedLease.Holder {
     private RegistrationState state = RegistrationState.WAITING;
     private @Nullable Status loggedStatus;
     private @Nullable AgentIdentity conflictingAgent;
+    private @Nullable String refusal;
+    private final List<Promise<Long>> waiters = new ArrayList<>(0);
+    /** Whether the last step has left nothing to do. */
+    private boolean settled;
+
     private long retryTimer = -1;
     private boolean stopped;
     private boolean stepRunning;
@@ -111,6 +118,36 @@ final class InstanceReconciler implements SharedLease.Holder {
         return leases.isEmpty() ? null : leases.get(leases.size() - 1);
     }
 
+    /** Returns why the store has refused the last write; null if it has not. */
+    @Nullable
+    String refusal() {
+        return refusal;
+    }
+
+    /** See {@link LocalServices#awaitWritten}. */
+    Future<Long> awaitWritten(long timeoutMs) {
+        if (settled) {
+            return Future.succeededFuture(storedRevision());
+        }
+        Promise<Long> waiter = Promise.promise();
+        waiters.add(waiter);
+        if (refusal != null) {
+            reconcile();
+        }
+        return loop.withTimeout(timeoutMs, waiter.future()).onFailure(timeout -> waiters.remove(waiter));
+    }
+
+    /** Returns the revision of the record, 0 if there is none. */
+    long storedRevision() {
+        Pair pair = keys.instance().pair();
+        return pair == null ? 0 : pair.modRevision();
+    }
+
+    private void endWaiters(Consumer<Promise<Long>> outcome) {
+        waiters.forEach(outcome);
+        waiters.clear();
+    }
+
     /** Whether the store may have a record of this instance written by this agent. */
     boolean isInStore() {
         return leases.stream().anyMatch(lease -> lease.id() != 0);
@@ -167,6 +204,7 @@ final class InstanceReconciler implements SharedLease.Holder {
             return;
         }
         stepRunning = true;
+        settled = false;
         step().onComplete(result -> {
             stepRunning = false;
             if (result.failed()) {
@@ -175,12 +213,24 @@ final class InstanceReconciler implements SharedLease.Holder {
             } else if (stepPending) {
                 stepPending = false;
                 reconcile();
+            } else if (keys.loaded()) {
+                settled = true;
+                endWaiters(waiter -> waiter.complete(storedRevision()));
             }
         });
     }
 
     private void retry(Throwable cause) {
         state = state == RegistrationState.CONFLICT ? state : RegistrationState.WAITING;
+        if (cause instanceof KeyValueException error && error.isFull()) {
+            RegistrationRefusedException refused =
+                    new RegistrationRefusedException(toString(), String.valueOf(error.getMessage()));
+            if (refusal == null) {
+                LOG.warn("{}", refused.getMessage());
+            }
+            refusal = error.getMessage();
+            endWaiters(waiter -> waiter.fail(refused));
+        }
         long delayMs = backoff.nextDelayMs();
         LOG.debug("{}: next attempt in {} ms: {}", this, delayMs, cause.toString());
         loop.cancel(retryTimer);
@@ -304,6 +354,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         leaveLeases(1);
         keys.forgetPreviousKeys();
         backoff.reset();
+        refusal = null;
         state = RegistrationState.REGISTERED;
         if (instance.status() != loggedStatus) {
             loggedStatus = instance.status();
@@ -321,11 +372,11 @@ final class InstanceReconciler implements SharedLease.Holder {
         }
     }
 
-    /** The outcome is unknown, so the keys are read again. */
+    /** If the outcome is unknown, the keys are read again. */
     private Future<Void> writeFailed(SharedLease lease, long leaseId, Throwable cause) {
         if (cause instanceof KeyValueException refused && refused.isLeaseNotFound()) {
             lease.notFound(leaseId);
-        } else {
+        } else if (!(cause instanceof KeyValueException refused && refused.isFull())) {
             keys.refresh();
         }
         return Future.failedFuture(cause);

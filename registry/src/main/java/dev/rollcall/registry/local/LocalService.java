@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param maintenance reason of the maintenance mode; null if it is off
  * @param leaseId 0 for none
  * @param ttlRemainingSeconds remaining TTL as computed by this agent, 0 without a lease
+ * @param refusal why the store has refused the last write of the instance; null if it has not
  */
 @SuppressWarnings("InlineMeSuggester")
 public record LocalService(
@@ -24,7 +25,21 @@ public record LocalService(
         RegistrationState state,
         long leaseId,
         long ttlRemainingSeconds,
-        List<CheckView> checks) {
+        List<CheckView> checks,
+        @Nullable String refusal) {
+    /** Creates the state of a service that the store has not refused. */
+    public LocalService(
+            Instance instance,
+            boolean addressKnown,
+            boolean configured,
+            @Nullable String maintenance,
+            RegistrationState state,
+            long leaseId,
+            long ttlRemainingSeconds,
+            List<CheckView> checks) {
+        this(instance, addressKnown, configured, maintenance, state, leaseId, ttlRemainingSeconds, checks, null);
+    }
+
     /**
      * Creates the state of a configured service that has an address and is not in maintenance mode.
      *

@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -167,6 +168,16 @@ public final class LocalServices {
     public Future<Optional<LocalService>> find(String service, String id) {
         return loop.call(() -> Future.succeededFuture(
                 Optional.ofNullable(registrations.find(service, id)).map(Registration::view)));
+    }
+
+    /**
+     * Waits until the store has the current state of an instance, or nothing can be written for it. Fails with {@link
+     * RegistrationRefusedException}, or after the timeout.
+     *
+     * @return the revision of its record; 0 if there is none
+     */
+    public Future<Long> awaitWritten(String service, String id, long timeoutMs) {
+        return loop.call(() -> registrations.require(service, id).awaitWritten(timeoutMs));
     }
 
     /**
@@ -423,9 +434,11 @@ public final class LocalServices {
 
     private Future<Void> drainAndWait(List<Registration> selected, String reason) {
         return writeDraining(selected, reason).compose(drained -> {
-            long revision =
-                    drained.stream().mapToLong(DrainResult::revision).max().orElse(0);
-            return table.awaitRevision(revision, TABLE_TIMEOUT_MS).compose(ignored -> awaitDrainDelay(drained));
+            List<Future<Void>> shown = IntStream.range(0, selected.size())
+                    .mapToObj(at -> table.awaitRevision(
+                            selected.get(at).service(), drained.get(at).revision(), TABLE_TIMEOUT_MS))
+                    .toList();
+            return Future.all(shown).compose(ignored -> awaitDrainDelay(drained));
         });
     }
 

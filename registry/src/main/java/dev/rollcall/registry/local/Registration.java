@@ -190,7 +190,18 @@ final class Registration implements InstanceReconciler.Desired {
                 reconciler.state(),
                 lease == null ? 0 : lease.id(),
                 lease == null ? 0 : lease.remainingSeconds(),
-                checks.views());
+                checks.views(),
+                reconciler.refusal());
+    }
+
+    /** See {@link LocalServices#awaitWritten}. */
+    Future<Long> awaitWritten(long timeoutMs) {
+        return started ? reconciler.awaitWritten(timeoutMs) : Future.succeededFuture(0L);
+    }
+
+    /** Whether the store has refused the first record of this instance, so that there is nothing to drain. */
+    private boolean isRefused() {
+        return reconciler.refusal() != null && reconciler.storedRevision() == 0;
     }
 
     /** Changes the definition in place. The service and id must be the same. */
@@ -318,7 +329,7 @@ final class Registration implements InstanceReconciler.Desired {
             reconciler.reconcile();
         }
         // In these states, the store has no endpoint of this agent to drain.
-        return withdrawn || reconciler.state() == RegistrationState.CONFLICT
+        return withdrawn || isRefused() || reconciler.state() == RegistrationState.CONFLICT
                 ? Future.succeededFuture(new DrainResult(0, loop.nanoTime()))
                 : promise.future();
     }

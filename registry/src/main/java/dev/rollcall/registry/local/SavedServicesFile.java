@@ -252,7 +252,8 @@ final class SavedServicesFile {
             return () -> {
                 replace(current);
                 journal.delete();
-                return journalBytes = 0;
+                journalBytes = 0;
+                return journalBytes;
             };
         }
         List<SavedServices.Change> appended = new ArrayList<>();

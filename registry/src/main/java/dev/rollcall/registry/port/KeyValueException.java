@@ -36,6 +36,11 @@ public final class KeyValueException extends RuntimeException {
         return code == GrpcStatus.NOT_FOUND;
     }
 
+    /** Whether the store has no room for a write, so that it had no effect. */
+    public boolean isFull() {
+        return code == GrpcStatus.RESOURCE_EXHAUSTED;
+    }
+
     /** Whether the store does not implement an optional method. */
     public boolean isUnimplemented() {
         return code == GrpcStatus.UNIMPLEMENTED;

@@ -256,7 +256,17 @@ public final class EndpointTable implements Lookup {
         });
     }
 
-    /** @deprecated use {@link #awaitRevision} */
+    /** Completes when lookups of a service show its change at {@code revision}. Fails after the timeout. */
+    public Future<Void> awaitRevision(String service, long revision, long timeoutMs) {
+        return awaitRevision(revision, timeoutMs);
+    }
+
+    /** Whether a service is in memory, so that a lookup does not ask the store. Thread-safe. */
+    public boolean holds(String service) {
+        return ready().succeeded();
+    }
+
+    /** @deprecated use {@link #awaitRevision(long, long)} */
     @Deprecated(since = "0.2.0")
     public Future<Void> reached(long revision, long timeoutMs) {
         return awaitRevision(revision, timeoutMs);

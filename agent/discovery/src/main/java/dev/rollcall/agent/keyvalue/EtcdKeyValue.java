@@ -165,7 +165,9 @@ public final class EtcdKeyValue implements KeyValue {
 
     private static Throwable translate(Throwable cause) {
         if (cause instanceof EtcdException error) {
-            return new KeyValueException(error.code(), error.text(), error);
+            // A store that is busy has the same code as one that is full.
+            int code = EtcdError.TOO_MANY_REQUESTS.matches(error) ? GrpcStatus.UNAVAILABLE : error.code();
+            return new KeyValueException(code, error.text(), error);
         }
         if (cause instanceof InvalidProtocolBufferException) {
             String text = "invalid response: " + cause.getMessage();

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.HttpURLConnection;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -30,11 +31,11 @@ final class Datacenter implements AutoCloseable {
     /** @param peerPort at which the agents of a product find each other */
     record Agent(ServerProcess process, int httpPort, int dnsPort, int peerPort) {
         InetSocketAddress http() {
-            return new InetSocketAddress("127.0.0.1", httpPort);
+            return new InetSocketAddress(InetAddress.getLoopbackAddress(), httpPort);
         }
 
         InetSocketAddress dns() {
-            return new InetSocketAddress("127.0.0.1", dnsPort);
+            return new InetSocketAddress(InetAddress.getLoopbackAddress(), dnsPort);
         }
 
         Response get(String path) throws IOException {

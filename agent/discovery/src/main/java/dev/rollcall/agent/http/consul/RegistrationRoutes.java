@@ -6,6 +6,7 @@ import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.dns.DerivedLabel;
 import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.local.LocalServices;
+import dev.rollcall.registry.local.RegistrationRefusedException;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InvalidServiceException;
@@ -54,13 +55,19 @@ final class RegistrationRoutes {
         ServiceDefinition definition = ServiceBody.parse(JsonBody.of(context), agent);
         boolean replace = Parameters.flag(context, "replace-existing-checks");
         String label = Objects.requireNonNull(definition.id());
-        Future<Void> registered = byLabel.apply(label)
-                .compose(same -> {
-                    same.forEach(RegistrationRoutes::requireNotConfigured);
-                    return services.register(definition, !replace);
-                })
-                .compose(ignored -> deregisterOthers(definition.name(), label))
-                .compose(ignored -> table.await(definition.name(), label));
+        String name = definition.name();
+        Future<Void> registered = byLabel.apply(label).compose(same -> {
+            same.forEach(RegistrationRoutes::requireNotConfigured);
+            boolean isNew =
+                    same.stream().noneMatch(other -> other.instance().service().equals(name));
+            return services.register(definition, !replace)
+                    .compose(ignored -> deregisterOthers(name, label))
+                    .compose(ignored -> table.awaitAccepted(name, label))
+                    .recover(cause -> isNew && cause instanceof RegistrationRefusedException
+                            ? withinTime(services.deregister(name, label))
+                                    .transform(undone -> Future.failedFuture(cause))
+                            : Future.failedFuture(cause));
+        });
         respond(context, registered);
     }
 

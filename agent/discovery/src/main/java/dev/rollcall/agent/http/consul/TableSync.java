@@ -1,18 +1,13 @@
 package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.registry.Registry;
-import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.local.LocalServices;
-import dev.rollcall.registry.local.RegistrationState;
-import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.local.RegistrationRefusedException;
+import dev.rollcall.registry.local.UnknownServiceException;
+import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.Subscription;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -24,7 +19,7 @@ final class TableSync {
     private static final long MAX_WAIT_MS = 2_000;
 
     private final LocalServices services;
-    private final Lookup table;
+    private final EndpointTable table;
 
     TableSync(Registry registry) {
         this.services = registry.services();
@@ -32,46 +27,41 @@ final class TableSync {
     }
 
     /**
-     * Completes when the table shows the current state of a local instance, after two seconds, or at once if the store is
+     * Completes when lookups show the current state of a local instance, after two seconds, or at once if the store is
      * unavailable. Never fails.
      */
     Future<Void> await(String service, String id) {
-        return isShown(service, id).compose(shown -> {
-            if (shown || table.isOutdated()) {
-                return Future.succeededFuture();
-            }
-            Promise<Void> change = Promise.promise();
-            Subscription subscription = table.subscribe(
-                    service,
-                    (view, reset) -> isShown(service, id).onSuccess(now -> {
-                        if (now) {
-                            change.tryComplete();
-                        }
-                    }));
-            return change.future()
-                    .timeout(MAX_WAIT_MS, TimeUnit.MILLISECONDS)
-                    .otherwiseEmpty()
-                    .onComplete(ended -> subscription.close());
-        });
+        return awaitAccepted(service, id).otherwiseEmpty();
     }
 
-    private Future<Boolean> isShown(String service, String id) {
-        return services.find(service, id)
-                .compose(local -> table.find(service)
-                        .map(found -> found.view().instances())
-                        .otherwise(List.of())
-                        .map(listed -> isShown(local, id, listed)));
-    }
-
-    /** @param listed sorted by id */
-    private static boolean isShown(Optional<LocalService> local, String id, List<Instance> listed) {
-        if (local.isEmpty()) {
-            return listed.stream().noneMatch(instance -> instance.id().equals(id));
+    /** Like {@link #await}, but fails with {@link RegistrationRefusedException}. */
+    Future<Void> awaitAccepted(String service, String id) {
+        if (table.isOutdated()) {
+            return Future.succeededFuture();
         }
-        LocalService service = local.get();
-        int at = Collections.binarySearch(listed, service.instance(), Comparator.comparing(Instance::id));
-        return !service.addressKnown()
-                || service.state() == RegistrationState.CONFLICT
-                || (at >= 0 && listed.get(at).equals(service.instance()));
+        return services.awaitWritten(service, id, MAX_WAIT_MS)
+                .compose(revision -> table.awaitRevision(service, revision, MAX_WAIT_MS))
+                .recover(cause -> cause instanceof UnknownServiceException
+                        ? awaitGone(service, id)
+                        : cause instanceof RegistrationRefusedException
+                                ? Future.failedFuture(cause)
+                                : Future.succeededFuture());
+    }
+
+    /** The end of a lease has no revision that this agent knows. */
+    private Future<Void> awaitGone(String service, String id) {
+        if (!table.holds(service)) {
+            return Future.succeededFuture();
+        }
+        Promise<Void> gone = Promise.promise();
+        Subscription subscription = table.subscribe(service, (view, reset) -> {
+            if (view.instances().stream().noneMatch(instance -> instance.id().equals(id))) {
+                gone.tryComplete();
+            }
+        });
+        return gone.future()
+                .timeout(MAX_WAIT_MS, TimeUnit.MILLISECONDS)
+                .otherwiseEmpty()
+                .onComplete(ended -> subscription.close());
     }
 }

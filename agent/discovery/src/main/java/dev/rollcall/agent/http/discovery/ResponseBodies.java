@@ -165,6 +165,9 @@ final class ResponseBodies {
         if (!service.addressKnown()) {
             record.putNull("address");
         }
+        if (service.refusal() != null) {
+            record.put("refusal", service.refusal());
+        }
         return record.put("state", service.state().text())
                 // Hexadecimal, as in etcdctl; JSON numbers lose precision beyond 2^53.
                 .put("leaseId", service.leaseId() == 0 ? null : Long.toHexString(service.leaseId()))

@@ -6,6 +6,7 @@ import dev.rollcall.agent.http.RequestFailures;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.registry.local.NotSavedException;
+import dev.rollcall.registry.local.RegistrationRefusedException;
 import dev.rollcall.registry.local.UnknownServiceException;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.storage.api.EtcdError;
@@ -35,6 +36,8 @@ public final class ConsulErrors {
             ConsulResponse.error(context, 400, String.valueOf(cause.getMessage()));
         } else if (cause instanceof UnknownServiceException) {
             ConsulResponse.error(context, 404, String.valueOf(cause.getMessage()));
+        } else if (cause instanceof RegistrationRefusedException) {
+            ConsulResponse.error(context, 503, String.valueOf(cause.getMessage()));
         } else if (cause instanceof NotSavedException) {
             ConsulResponse.error(context, 500, String.valueOf(cause.getMessage()));
         } else if (error == null) {
