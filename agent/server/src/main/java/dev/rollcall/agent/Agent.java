@@ -304,7 +304,7 @@ public final class Agent {
         httpHandler = request -> routers.get().handle(request);
         probeHandler = OperatorRoutes.probes(vertx, created.health(), metrics);
         gate.open(EtcdGrpcService.of(
-                created.role().backend(),
+                created.discovery().guard(created.role().backend()),
                 config.limits().maxRequestBytes(),
                 config.listen().reflection(),
                 calls));

@@ -3,6 +3,8 @@ package dev.rollcall.agent;
 import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.catalog.Catalog;
+import dev.rollcall.agent.catalog.RegistryCapacity;
+import dev.rollcall.agent.catalog.VoterClient;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfiguredRole;
@@ -28,6 +30,7 @@ import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.port.HostLookup;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.OnDemand;
 import io.vertx.core.Vertx;
 import io.vertx.ext.web.Router;
 import java.util.List;
@@ -43,6 +46,7 @@ import org.slf4j.LoggerFactory;
 final class Discovery {
     private static final Logger log = LoggerFactory.getLogger(Discovery.class);
     private static final String SAVED_SERVICES = "services.json";
+    private static final String USED_SERVICES = "used-services";
     /** Lookups of this many checks that are registered at runtime can run in parallel. */
     private static final int RUNTIME_CHECKS = 8;
 
@@ -52,6 +56,7 @@ final class Discovery {
     private final Set<String> ownAddresses = ConcurrentHashMap.newKeySet();
 
     private final Registry registry;
+    private final RegistryCapacity capacity;
     private final Catalog catalog;
     private final History history;
     private final KvRoutes consulKeys;
@@ -79,12 +84,26 @@ final class Discovery {
         Backend own = role.backendAs(config.auth().agent());
         Backend ofQueries = role.backendAs(config.auth().reader());
         EtcdClient queries = new EtcdClient(vertx, ofQueries);
-        KeyValue store = new EtcdKeyValue(new EtcdClient(vertx, own), role::dataAgeMs);
+        this.capacity =
+                new RegistryCapacity(agentId, role::holdsStore, () -> registry().table());
+        KeyValue store = new EtcdKeyValue(new EtcdClient(vertx, capacity.guard(own)), role::dataAgeMs);
         KeyValue lookups = config.auth().reader() == null ? store : new EtcdKeyValue(queries, role::dataAgeMs);
         this.registry = registry(vertx, config, store, lookups);
         registry.table().withMaxBytes(heap.tableBytes(mayHoldStore));
+        if (config.identity().role() != ConfiguredRole.VOTER) {
+            registry.table()
+                    .onDemand(new OnDemand(
+                            () -> !role.holdsStore(),
+                            config.discovery().holdUsedOnly(),
+                            config.discovery().heldServices(),
+                            config.storage().dataDir().resolve(USED_SERVICES)));
+        }
         this.catalog = new Catalog(
-                vertx, registry.table(), config.discovery().catalog(), heap.catalogBytes() / Catalog.INSTANCE_BYTES);
+                vertx,
+                registry.table(),
+                config.discovery().catalog(),
+                heap.catalogBytes() / Catalog.INSTANCE_BYTES,
+                new VoterClient(vertx, role::upstream, config.tls().members(), heap.forwardedQueries()));
         this.history = new History(vertx, store, agentId, mayHoldStore, registry.table());
         // Blocking queries and event streams leave an eighth of the connections to other requests.
         long maxWaiting = maxConnections - maxConnections / 8;
@@ -104,7 +123,11 @@ final class Discovery {
                 registry,
                 catalog,
                 dns.serve(registry.table(), catalog.names(), datacenter),
-                new AgentView(agentId, config.identity().role().name().toLowerCase(Locale.ROOT), role::upstream),
+                new AgentView(
+                        agentId,
+                        config.identity().role().name().toLowerCase(Locale.ROOT),
+                        role::upstream,
+                        role::holdsStore),
                 DiscoveryRoutes.Limits.of(maxWaiting));
         HistoryRoutes historyRoutes = new HistoryRoutes(history.reader());
         ConsulRoutes consul = new ConsulRoutes(
@@ -121,6 +144,7 @@ final class Discovery {
         limits.history(history, historyRoutes);
         limits.catalog(catalog);
         limits.table(registry.table());
+        limits.capacity(registry.table(), capacity, role::holdsStore);
         limits.protection(registry.table());
     }
 
@@ -159,6 +183,11 @@ final class Discovery {
 
     Registry registry() {
         return registry;
+    }
+
+    /** Returns a backend for the calls of other agents, which refuses registrations that this one could not hold. */
+    Backend guard(Backend store) {
+        return capacity.guard(store);
     }
 
     History history() {

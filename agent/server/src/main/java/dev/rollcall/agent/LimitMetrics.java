@@ -2,6 +2,7 @@ package dev.rollcall.agent;
 
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.catalog.CatalogStatus;
+import dev.rollcall.agent.catalog.RegistryCapacity;
 import dev.rollcall.agent.etcd.MemberBackend;
 import dev.rollcall.agent.grpc.ClientConnections;
 import dev.rollcall.agent.grpc.ClientMemoryLimiter;
@@ -19,6 +20,7 @@ import dev.rollcall.registry.history.History;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.storage.sqlite.SnapshotCounts;
 import java.util.Locale;
+import java.util.function.BooleanSupplier;
 
 /** Registers metrics for the current use of every limit in {@code docs/limits.md}. */
 final class LimitMetrics {
@@ -109,6 +111,14 @@ final class LimitMetrics {
                 "rollcall_table_bytes", "Estimated memory of all instances that this agent holds.", table::heapBytes);
         metrics.gauge("rollcall_table_limit_bytes", "Memory above which instances are left out.", table::maxBytes);
         metrics.gauge(
+                "rollcall_table_holds_all",
+                "1 if this agent holds all services, 0 if it holds those in use.",
+                () -> table.snapshot().holdsAll() ? 1 : 0);
+        metrics.gauge(
+                "rollcall_table_services",
+                "Services that this agent holds.",
+                () -> table.snapshot().heldServices());
+        metrics.gauge(
                 "rollcall_table_omitted_instances",
                 "Instances that are missing in the lists of this agent because of that limit.",
                 () -> table.snapshot().omittedInstances());
@@ -116,6 +126,20 @@ final class LimitMetrics {
                 "rollcall_table_ignored_records_total",
                 "Instance records that were invalid or above the limits of a registration.",
                 table::ignoredRecords);
+    }
+
+    /** Metrics of the registry as a voter holds it. */
+    void capacity(EndpointTable table, RegistryCapacity capacity, BooleanSupplier holdsStore) {
+        metrics.gauge(
+                "rollcall_registry_instances",
+                "Instances that count towards the capacity of this voter; 0 on a client agent.",
+                () -> holdsStore.getAsBoolean() ? table.ordinaryInstances() : 0);
+        metrics.gauge(
+                "rollcall_registry_capacity_instances",
+                "Instances of the present size that the memory of this voter holds; 0 on a client agent.",
+                () -> holdsStore.getAsBoolean() ? RegistryCapacity.of(table) : 0);
+        metrics.functionCounter(
+                "rollcall_registry_refused_total", "Attempts to register beyond that capacity.", capacity::refused);
     }
 
     /** Metrics of the protection against mass loss. */

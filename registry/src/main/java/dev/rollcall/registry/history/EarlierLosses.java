@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the instances that other agents have listed as suspects since before this agent started, and adds them to its
@@ -43,7 +44,7 @@ final class EarlierLosses {
 
     /** Completes the table, which must be ready. */
     Future<Void> restore() {
-        return readEvents(Long.MAX_VALUE).compose(ignored -> {
+        return readEvents().compose(ignored -> {
             Map<String, List<HistoryEvent>> services = last.values().stream()
                     .filter(EarlierLosses::isLoss)
                     .collect(Collectors.groupingBy(event -> event.change().service()));
@@ -60,15 +61,26 @@ final class EarlierLosses {
                 && event.change().status().getsTraffic();
     }
 
-    private Future<Void> readEvents(long before) {
+    private Future<Void> readEvents() {
+        if (table.snapshot().holdsAll()) {
+            return readEvents(null, Long.MAX_VALUE);
+        }
+        Future<Void> read = Future.succeededFuture();
+        for (String service : table.snapshot().withoutEndpoints()) {
+            read = read.compose(previous -> readEvents(service, Long.MAX_VALUE));
+        }
+        return read;
+    }
+
+    private Future<Void> readEvents(@Nullable String service, long before) {
         long sinceMs = nowMs - EndpointTable.MAX_SUSPECT_MS;
-        return history.read(new Query(null, null, sinceMs, Long.MAX_VALUE, before, HistoryReader.MAX_EVENTS))
+        return history.read(new Query(service, null, sinceMs, Long.MAX_VALUE, before, HistoryReader.MAX_EVENTS))
                 .compose(result -> {
                     result.events()
                             .forEach(event -> last.putIfAbsent(event.change().key(), event));
                     return result.next() == 0 || last.size() >= HistoryMemory.MAX_ENTRIES
                             ? Future.succeededFuture()
-                            : readEvents(result.next());
+                            : readEvents(service, result.next());
                 });
     }
 

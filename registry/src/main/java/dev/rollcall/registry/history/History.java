@@ -22,6 +22,9 @@ public final class History {
     /** Maximum number of changes that are not written yet. Above it, the recorder reads them again later. */
     public static final int MAX_PENDING = 20_000;
 
+    /** A table of single services has none with instances. */
+    private static final long UNKNOWN = -1;
+
     private static final long CHECK_MS = 60_000;
     private static final long FIRST_INSTANCE_MS = 500;
     private static final long RETRY_MS = 5_000;
@@ -59,15 +62,19 @@ public final class History {
                 agent,
                 member ? MEMBER_DELAY : CLIENT_DELAY,
                 new Limits(Math.min(MAX_PENDING, HistoryMemory.MAX_ENTRIES), CHECK_MS),
-                () -> revisionWithoutInstances(table.snapshot()));
+                () -> revisionWithoutInstances(table));
         this.ready = table.ready();
     }
 
-    private static long revisionWithoutInstances(TableSnapshot snapshot) {
-        return snapshot.services().isEmpty() ? snapshot.revision() : 0;
+    private static long revisionWithoutInstances(EndpointTable table) {
+        TableSnapshot snapshot = table.snapshot();
+        if (snapshot.holdsAll()) {
+            return snapshot.services().isEmpty() ? snapshot.revision() : 0;
+        }
+        return table.knowsInstances() ? 0 : UNKNOWN;
     }
 
-    /** @param emptyRevision returns a store revision without instances; 0 if there are instances */
+    /** @param emptyRevision returns a store revision without instances; 0 if there are instances; or {@link #UNKNOWN} */
     History(
             EventLoopExecutor loop,
             KeyValue store,
@@ -109,8 +116,10 @@ public final class History {
         if (revision == 0) {
             election.start();
         } else {
-            recorder.withoutInstances(revision);
-            loop.after(FIRST_INSTANCE_MS, this::awaitInstances);
+            if (revision != UNKNOWN) {
+                recorder.withoutInstances(revision);
+            }
+            loop.after(revision == UNKNOWN ? RETRY_MS : FIRST_INSTANCE_MS, this::awaitInstances);
         }
     }
 

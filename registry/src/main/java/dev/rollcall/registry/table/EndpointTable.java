@@ -8,25 +8,26 @@ import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.HostLookup;
 import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Change;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
- * In-memory table of all instances of all services. Lookups, event streams, DNS and gateways read it; one watch updates
- * it.
+ * In-memory table of the instances of all services. Lookups, event streams, DNS and gateways read it; one watch updates
+ * it. A table {@link #onDemand} can hold the services in use instead.
  *
  * <p>Invariant: a snapshot is the complete content of the store at its revision, and the suspects of protected services
  * (see {@link #withProtection}). A lost watch never empties the table: it keeps the last known content, and {@link
@@ -40,6 +41,9 @@ public final class EndpointTable implements Lookup {
     /** Maximum time for which a lost instance is listed as a suspect. */
     public static final long MAX_SUSPECT_MS = MassLossProtection.SUSPECT_MS;
 
+    /** Limit of the lookups that wait for the first list of their service. */
+    static final int MAX_FIRST_LOOKUPS = 1_000;
+
     private static final long EXPIRY_CHECK_MS = 1_000;
     private static final long CONFIRM_TIMEOUT_MS = 5_000;
 
@@ -49,14 +53,16 @@ public final class EndpointTable implements Lookup {
     private final TableModel model;
     private final UpdateNotifier topics;
     private final OmissionWatch omissions;
-    private final TableFeed feed;
+    private final HeldServices.Table parts;
+    private final AtomicInteger firstLookups = new AtomicInteger();
     private final Promise<Void> ready = Promise.promise();
     private final List<Waiter> waiters = new ArrayList<>();
     private final @Nullable SuspectProbes probes;
+    private volatile TableScope scope;
     private boolean expiryScheduled;
     private boolean closed;
 
-    private record Waiter(long revision, Promise<Void> reached) {}
+    private record Waiter(BooleanSupplier condition, Promise<Void> reached) {}
 
     /** Creates a table that removes an instance as soon as its record is gone. */
     public EndpointTable(Vertx vertx, KeyValue store) {
@@ -93,20 +99,27 @@ public final class EndpointTable implements Lookup {
         this.protection = new MassLossProtection(newProbes == null ? 0 : MassLossProtection.MAX_LOSSES);
         this.model = new TableModel(protection, this::nowMs);
         this.probes = newProbes == null ? null : new SuspectProbes(loop, newProbes, probeIntervalMs, new Suspects());
-        this.topics = new UpdateNotifier(loop, name -> model.snapshot().service(name));
-        this.feed = new TableFeed(loop, store, model, new TableFeed.Sink() {
-            @Override
-            public void replaced(Set<String> changed, boolean notifyAll) {
-                ready.tryComplete();
-                tableChanged(notifyAll ? union(changed, topics.names()) : changed, true);
-            }
+        this.topics = new UpdateNotifier(loop, this::heldView);
+        this.parts = new HeldServices.Table(loop, store, model, new Events());
+        this.scope = new TableScope(parts, topics, null);
+        this.omissions = new OmissionWatch(loop, model, () -> scope.relist());
+    }
 
-            @Override
-            public void changed(long revision, List<Change> changes) {
-                tableChanged(model.apply(revision, changes), false);
-            }
-        });
-        this.omissions = new OmissionWatch(loop, model, feed::relist);
+    private @Nullable ServiceView heldView(String topic) {
+        TableSnapshot snapshot = model.snapshot();
+        return topic.equals(UpdateNotifier.ALL) || snapshot.holds(topic) ? snapshot.service(topic) : null;
+    }
+
+    /**
+     * Lets the table hold only the services that are used, if all do not fit into {@link #maxBytes}. Such a table has to be
+     * read with {@link #find} and {@link #subscribe}, which load a service. Call it before {@link #start}. Blocks to read
+     * the saved names.
+     *
+     * @return this table
+     */
+    public EndpointTable onDemand(OnDemand options) {
+        scope = new TableScope(parts, topics, options);
+        return this;
     }
 
     /**
@@ -137,14 +150,14 @@ public final class EndpointTable implements Lookup {
 
     /** Starts to list and watch, with retries until {@link #close}. */
     public void start() {
-        loop.run(feed::start);
+        loop.run(scope::start);
     }
 
     /** Closes the watch; the last snapshot stays readable. */
     public void close() {
         loop.run(() -> {
             closed = true;
-            feed.close();
+            scope.close();
             omissions.close();
             if (probes != null) {
                 probes.close();
@@ -164,9 +177,62 @@ public final class EndpointTable implements Lookup {
 
     @Override
     public Future<Found> find(String service) {
-        return ready().succeeded()
-                ? Future.succeededFuture(snapshot().find(service))
-                : Future.failedFuture(new NotLoadedException());
+        if (!ready().succeeded()) {
+            return Future.failedFuture(new NotLoadedException());
+        }
+        TableSnapshot snapshot = snapshot();
+        // A table of all services is incomplete for a moment before it holds single ones.
+        if (snapshot.holdsAll() ? !snapshot.isIncomplete() || !scope.isOnDemand() : snapshot.holds(service)) {
+            Found found = snapshot.find(service);
+            if (!snapshot.holdsAll() || !found.view().instances().isEmpty()) {
+                scope.touch(service);
+            }
+            return Future.succeededFuture(found);
+        }
+        if (firstLookups.incrementAndGet() > MAX_FIRST_LOOKUPS) {
+            firstLookups.decrementAndGet();
+            return Future.failedFuture(
+                    new NotLoadedException("further services", MAX_FIRST_LOOKUPS + " lookups wait for the store"));
+        }
+        return loop.call(() -> scope.load(service).map(loaded -> snapshot().find(service)))
+                .andThen(ended -> firstLookups.decrementAndGet());
+    }
+
+    /**
+     * Returns the version of all services, also if the table does not hold them: it then watches the store for some minutes.
+     * Fails with {@link NotLoadedException}.
+     */
+    @API(status = API.Status.INTERNAL)
+    public Future<Version> versionOfAll() {
+        return loop.call(() ->
+                scope.indexOfAll().map(index -> new Version(snapshot().version().generation(), index, index)));
+    }
+
+    /**
+     * Begins to read all instances from the store, whatever the table holds.
+     *
+     * @param candidates selects the records that are worth decoding by their text
+     */
+    @API(status = API.Status.INTERNAL)
+    public InstancePages pages(Predicate<String> candidates) {
+        return new InstancePages(loop.onCallersLoop(), store, candidates);
+    }
+
+    /** Whether the store is known to have instances. Thread-safe. */
+    public boolean knowsInstances() {
+        TableSnapshot snapshot = snapshot();
+        return snapshot.views().stream().anyMatch(view -> !view.instances().isEmpty())
+                || (!snapshot.holdsAll() && scope.hasCountedInstances());
+    }
+
+    /** Returns the number of stored instances of up to 8 KiB. Larger ones give way to them. Thread-safe. */
+    public int ordinaryInstances() {
+        return model.ordinaryInstances();
+    }
+
+    /** Returns the memory of the {@link #ordinaryInstances}. Thread-safe. */
+    public long ordinaryBytes() {
+        return model.ordinaryBytes();
     }
 
     @Override
@@ -176,13 +242,13 @@ public final class EndpointTable implements Lookup {
 
     /** Returns a service, as soon as the table is ready. */
     public Future<ServiceView> service(String name) {
-        return ready.future().map(ignored -> snapshot().service(name));
+        return ready.future().compose(ignored -> find(name)).map(Found::view);
     }
 
     /** Returns the milliseconds since the table was last known to be current. */
     @Override
     public long ageMs() {
-        return feed.ageMs();
+        return scope.currency().ageMs(loop.nanoTime());
     }
 
     /** Returns the error of the last query to the store, which runs every few seconds; null if it succeeded. */
@@ -193,7 +259,7 @@ public final class EndpointTable implements Lookup {
 
     /** Returns the exception of {@link #storeFailure}. */
     public @Nullable Throwable storeError() {
-        return feed.failure();
+        return scope.currency().failure();
     }
 
     /**
@@ -202,13 +268,13 @@ public final class EndpointTable implements Lookup {
      */
     @Override
     public boolean isStale() {
-        return !feed.isConfirmed();
+        return !scope.currency().isConfirmed();
     }
 
     /** Whether the table may lack recent changes: it {@link #isStale}, or the store does not respond. */
     @Override
     public boolean isOutdated() {
-        return feed.isOutdated();
+        return scope.currency().isOutdated(loop.nanoTime());
     }
 
     /**
@@ -221,9 +287,11 @@ public final class EndpointTable implements Lookup {
         Subscriber subscriber = new Subscriber(loop.caller(), listener);
         loop.run(() -> {
             topics.add(service, subscriber);
-            if (ready.future().succeeded()) {
-                subscriber.offer(snapshot().service(service), true);
+            ServiceView view = scope.isAbsent(service) ? snapshot().view(service) : heldView(service);
+            if (ready.future().succeeded() && view != null) {
+                subscriber.offer(view, true);
             }
+            scope.subscribed(service);
         });
         return () -> {
             subscriber.close();
@@ -246,11 +314,15 @@ public final class EndpointTable implements Lookup {
      * the timeout.
      */
     public Future<Void> awaitRevision(long revision, long timeoutMs) {
+        return await(() -> snapshot().revision() >= revision, timeoutMs);
+    }
+
+    private Future<Void> await(BooleanSupplier condition, long timeoutMs) {
         return loop.call(() -> {
-            if (snapshot().revision() >= revision) {
+            if (condition.getAsBoolean()) {
                 return Future.succeededFuture();
             }
-            Waiter waiter = new Waiter(revision, Promise.promise());
+            Waiter waiter = new Waiter(condition, Promise.promise());
             waiters.add(waiter);
             return loop.withTimeout(timeoutMs, waiter.reached().future()).onFailure(timeout -> waiters.remove(waiter));
         });
@@ -258,12 +330,12 @@ public final class EndpointTable implements Lookup {
 
     /** Completes when lookups of a service show its change at {@code revision}. Fails after the timeout. */
     public Future<Void> awaitRevision(String service, long revision, long timeoutMs) {
-        return awaitRevision(revision, timeoutMs);
+        return await(() -> scope.hasReached(service, revision), timeoutMs);
     }
 
     /** Whether a service is in memory, so that a lookup does not ask the store. Thread-safe. */
     public boolean holds(String service) {
-        return ready().succeeded();
+        return ready().succeeded() && snapshot().holds(service);
     }
 
     /** @deprecated use {@link #awaitRevision(long, long)} */
@@ -280,7 +352,13 @@ public final class EndpointTable implements Lookup {
         return loop.call(() -> {
             int suspects = model.snapshot().service(service).suspects();
             return LossConfirmation.write(loop, store, service)
-                    .compose(revision -> awaitRevision(revision, CONFIRM_TIMEOUT_MS))
+                    .compose(revision -> {
+                        if (snapshot().holdsAll()) {
+                            return awaitRevision(revision, CONFIRM_TIMEOUT_MS);
+                        }
+                        parts.events().lossesConfirmed(service);
+                        return Future.succeededFuture();
+                    })
                     .map(suspects);
         });
     }
@@ -293,7 +371,9 @@ public final class EndpointTable implements Lookup {
      */
     public void restoreLosses(String service, Map<Instance, Long> lost) {
         loop.run(() -> {
-            if (!lost.isEmpty() && snapshot().service(service).endpoints().isEmpty()) {
+            if (!lost.isEmpty()
+                    && snapshot().holds(service)
+                    && snapshot().service(service).endpoints().isEmpty()) {
                 long nowMs = nowMs();
                 Set<String> returned = snapshot().service(service).instances().stream()
                         .filter(stored -> stored.status() != Status.STARTING)
@@ -305,7 +385,7 @@ public final class EndpointTable implements Lookup {
                     }
                 });
                 protection.decide(service, 0, nowMs - Collections.min(lost.values()));
-                topics.changed(model.applyProtection(), false);
+                publish(model.applyProtection(), false);
                 followLosses();
             }
         });
@@ -321,7 +401,7 @@ public final class EndpointTable implements Lookup {
             loop.after(EXPIRY_CHECK_MS, () -> {
                 expiryScheduled = false;
                 protection.expire(nowMs());
-                topics.changed(model.applyProtection(), false);
+                publish(model.applyProtection(), false);
                 followLosses();
             });
         }
@@ -350,28 +430,41 @@ public final class EndpointTable implements Lookup {
         @Override
         public void probed(Instance suspect, Outcome outcome) {
             protection.probed(suspect, outcome);
-            topics.changed(model.applyProtection(), false);
+            publish(model.applyProtection(), false);
         }
     }
 
-    private static Set<String> union(Set<String> one, Set<String> other) {
-        Set<String> all = new HashSet<>(one);
-        all.addAll(other);
-        return all;
+    private void publish(Set<String> services, boolean reset) {
+        if (snapshot().holdsAll() && (reset || !services.isEmpty())) {
+            topics.changedAny();
+        }
+        topics.changed(services, reset);
     }
 
-    private void tableChanged(Set<String> services, boolean reset) {
-        topics.changed(services, reset);
-        followLosses();
-        omissions.changed();
-        long revision = snapshot().revision();
-        waiters.removeIf(waiter -> {
-            boolean reached = waiter.revision() <= revision;
-            if (reached) {
-                waiter.reached().tryComplete();
+    private final class Events implements HeldServices.Events {
+        @Override
+        public void changed(Set<String> services, boolean reset) {
+            if (ready.future().succeeded()) {
+                publish(services, reset);
             }
-            return reached;
-        });
+            followLosses();
+            omissions.changed();
+            waiters.removeIf(waiter ->
+                    waiter.condition().getAsBoolean() && waiter.reached().tryComplete());
+        }
+
+        @Override
+        public void loaded() {
+            ready.tryComplete();
+            topics.changedAny();
+            topics.changed(topics.names(), true);
+        }
+
+        @Override
+        public void lossesConfirmed(String service) {
+            protection.confirmed(service);
+            publish(model.applyProtection(), false);
+        }
     }
 
     @Override

@@ -56,10 +56,19 @@ public interface Lookup {
         }
     }
 
-    /** The store has not responded since the start of this agent. */
+    /** A list is not in memory, and the store has not delivered it. */
     final class NotLoadedException extends RuntimeException {
         public NotLoadedException() {
             super("this agent has not loaded the services yet: try again", null, false, false);
+        }
+
+        /** @param list what was to be read */
+        NotLoadedException(String list, Throwable cause) {
+            this(list, String.valueOf(cause.getMessage()));
+        }
+
+        NotLoadedException(String list, String reason) {
+            super("this agent cannot load " + list + " (" + reason + "): try again", null, false, false);
         }
     }
 }

@@ -229,6 +229,12 @@ final class MassLossProtection {
         }
     }
 
+    /** The table no longer holds a service. */
+    void forget(String service) {
+        confirmed(service);
+        changed.remove(service);
+    }
+
     /** Removes suspects and forgets losses whose time is over, and logs new protections. */
     void expire(long nowMs) {
         for (String service : List.copyOf(services.keySet())) {

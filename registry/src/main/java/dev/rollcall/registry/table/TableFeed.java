@@ -1,43 +1,50 @@
 package dev.rollcall.registry.table;
 
+import dev.rollcall.net.store.HistoryLostException;
 import dev.rollcall.net.store.KeyMirror;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
+import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Scan;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Feeds the endpoint table from a {@link KeyMirror} of all instances. Without a quorum at startup, it loads the list of one
+ * Feeds the endpoint table from a {@link KeyMirror} of all instances, or of one service. Without a quorum at startup, it loads the list of one
  * member, and newer ones, until the mirror's first list replaces it. Confined to its loop.
  */
-final class TableFeed {
+final class TableFeed implements Currency {
     private static final Logger LOG = LoggerFactory.getLogger(TableFeed.class);
     private static final long STALE_LIST_TIMEOUT_MS = 10_000;
     /** A healthy cluster returns a list within this time. */
     private static final long STALE_LIST_DELAY_MS = 1_000;
 
     private static final long STALE_LIST_INTERVAL_MS = 5_000;
-    /** The mirror probes the store every 5 s, so at this age at least one probe has failed. */
-    private static final long OUTDATED_AFTER_MS = 10_000;
 
     private final EventLoopExecutor loop;
     private final KeyValue store;
     private final TableModel model;
     private final Sink sink;
     private final KeyMirror<Change> mirror;
+    private final @Nullable String service;
+    private final String prefix;
+    /** Whether the model had confirmed content before this feed. */
+    private final boolean continued;
+
     private long revision;
+    private TableModel.@Nullable Load running;
     /** Whether subscribers have received a list that was marked as outdated. */
     private boolean sentOutdated;
 
-    /** Services that a list has changed. Their subscribers are notified when {@link #ageMs} reflects that list. */
+    /** Services that a list has changed. Their subscribers are notified when its age reflects that list. */
     private @Nullable Set<String> listedChanges;
 
     /** Each list can take as much memory as the table, so only one is read at a time, preferably the mirror's. */
@@ -51,60 +58,118 @@ final class TableFeed {
     /** Receives lists and changes, on the loop. */
     interface Sink {
         /**
-         * Called after a list has replaced the content of the model, when {@link #ageMs} reflects it.
+         * Called after a list has replaced the content of the model, when its age reflects it.
          *
          * @param notifyAll whether to notify the subscribers of unchanged services as well
          */
         void replaced(Set<String> changed, boolean notifyAll);
 
         void changed(long revision, List<Change> changes);
+
+        /** Called after each page of a list that has left out records. */
+        default void overflowed(TableModel.Load load) {}
+
+        /** A probe has succeeded. */
+        default void confirmed() {}
+
+        default void failed(Throwable cause) {}
     }
 
-    TableFeed(EventLoopExecutor loop, KeyValue store, TableModel model, Sink sink) {
+    /**
+     * @param service null for all
+     * @param earlier how current the content is that the model has of it
+     */
+    TableFeed(
+            EventLoopExecutor loop,
+            KeyValue store,
+            TableModel model,
+            @Nullable String service,
+            Currency earlier,
+            Sink sink) {
         this.loop = loop;
         this.store = store;
         this.model = model;
+        this.service = service;
         this.sink = sink;
-        this.staleAtNanos = loop.nanoTime();
-        this.noStaleListUntilNanos = staleAtNanos;
-        this.mirror = KeyMirror.ofRange(
-                loop, StoreSource.ofPrefix(store, InstanceRecord.INSTANCES), new Changes(), Load::new);
+        this.prefix = InstanceRecord.INSTANCES + (service == null ? "" : service + "/");
+        this.continued = earlier.isConfirmed();
+        this.staleAtNanos = earlier.currentNanos();
+        this.noStaleListUntilNanos = loop.nanoTime();
+        StoreSource source = StoreSource.ofPrefix(store, prefix);
+        this.mirror = service == null
+                ? KeyMirror.ofRange(loop, source, new Changes(), Load::new)
+                : KeyMirror.ofPart(loop, source, new Changes(), Load::new);
     }
 
-    /** Whether a quorum has confirmed a list since the start. Thread-safe. */
-    boolean isConfirmed() {
-        return confirmed;
+    @Override
+    public boolean isConfirmed() {
+        return confirmed || continued;
     }
 
-    /** Whether the table may lack recent changes. Thread-safe. */
-    boolean isOutdated() {
-        return !confirmed || failure() != null || ageMs() > OUTDATED_AFTER_MS;
+    @Override
+    public long currentNanos() {
+        return confirmed ? mirror.currentNanos() : staleAtNanos;
     }
 
-    /** Returns the milliseconds since the table was last known to be current. Thread-safe. */
-    long ageMs() {
-        return confirmed ? mirror.ageMs() : TimeUnit.NANOSECONDS.toMillis(loop.nanoTime() - staleAtNanos);
-    }
-
-    /** Returns the error of the last query to the store; null if it succeeded. Thread-safe. */
-    @Nullable
-    Throwable failure() {
+    @Override
+    public @Nullable Throwable failure() {
         return mirror.failure();
     }
 
-    void start() {
-        mirror.start();
-        loop.after(STALE_LIST_DELAY_MS, this::listStale);
+    /** Returns the revision of the last list or change; 0 before the first list. */
+    long revision() {
+        return revision;
     }
 
-    /** Lists all instances again, unless a list is being read. */
+    /** @param mayBeStale whether the list of one member will do while there is no quorum */
+    void start(boolean mayBeStale) {
+        mirror.start();
+        if (mayBeStale && !continued) {
+            loop.after(STALE_LIST_DELAY_MS, this::listStale);
+        }
+    }
+
+    /** Lists the instances again, unless a list is being read. */
     void relist() {
         mirror.relist();
+    }
+
+    /** See {@link KeyMirror#audit}. */
+    boolean audit() {
+        return mirror.audit();
+    }
+
+    /** See {@link KeyMirror#extend}. */
+    void extend(long askedNanos) {
+        mirror.extend(askedNanos);
     }
 
     void close() {
         closed = true;
         mirror.close();
+        cancelLoad();
+        cancelStaleLoad();
+    }
+
+    private void cancelLoad() {
+        if (running != null) {
+            running.cancel();
+            running = null;
+        }
+    }
+
+    private void cancelStaleLoad() {
+        if (staleLoad != null) {
+            staleLoad.cancel();
+            staleLoad = null;
+        }
+    }
+
+    private void add(TableModel.Load load, Stream<Pair> page) {
+        page.forEach(load::add);
+        if (load.isIncomplete()) {
+            sink.overflowed(load);
+        }
     }
 
     private void listStale() {
@@ -116,23 +181,26 @@ final class TableFeed {
             loop.after(STALE_LIST_DELAY_MS, this::listStale);
             return;
         }
-        TableModel.Load load = model.load();
+        TableModel.Load load = model.load(service, true);
         staleLoad = load;
         loop.withTimeout(
                         STALE_LIST_TIMEOUT_MS,
-                        store.scan(InstanceRecord.INSTANCES, true, page -> loop.run(() -> page.forEach(load::add))))
+                        store.scan(prefix, true, page -> loop.run(() -> add(load, page.stream()))))
                 .onComplete(result -> {
                     if (closed || confirmed) {
+                        load.cancel();
                         return;
                     }
                     staleLoad = null;
                     if (result.succeeded() && !load.isCancelled()) {
                         applyStale(load, result.result(), askedNanos);
                     } else {
-                        load.cancel();
                         LOG.debug(
                                 "endpoint table: cannot list instances without a quorum: {}",
                                 String.valueOf(result.cause()));
+                    }
+                    if (service != null || result.failed()) {
+                        load.cancel();
                     }
                     loop.after(result.succeeded() ? STALE_LIST_INTERVAL_MS : STALE_LIST_DELAY_MS, this::listStale);
                 });
@@ -154,22 +222,25 @@ final class TableFeed {
     }
 
     private final class Load implements KeyMirror.Load<Change> {
-        private final TableModel.Load load = model.load();
+        private final TableModel.Load load = model.load(service, false);
+
+        Load() {
+            cancelLoad();
+            running = load;
+        }
 
         @Override
         public void add(List<Change> page) {
-            if (staleLoad != null) {
-                staleLoad.cancel();
-                staleLoad = null;
-            }
+            cancelStaleLoad();
             noStaleListUntilNanos = loop.nanoTime() + TimeUnit.MILLISECONDS.toNanos(STALE_LIST_TIMEOUT_MS);
-            page.forEach(change -> load.add(change.pair()));
+            TableFeed.this.add(load, page.stream().map(Change::pair));
         }
 
         @Override
         public void complete(long listed) {
             revision = listed;
-            listedChanges = model.replace(load, listed, confirmed);
+            running = null;
+            listedChanges = model.replace(load, listed, isConfirmed());
         }
     }
 
@@ -178,7 +249,7 @@ final class TableFeed {
         public void changed(long through, List<Change> changes) {
             if (through > revision) {
                 revision = through;
-                sentOutdated |= isOutdated();
+                sentOutdated |= isOutdated(loop.nanoTime());
                 sink.changed(through, changes);
             }
         }
@@ -189,22 +260,28 @@ final class TableFeed {
             listedChanges = null;
             boolean first = !confirmed;
             confirmed = true;
-            boolean outdated = isOutdated();
+            boolean outdated = isOutdated(loop.nanoTime());
             boolean notifyAll = first || (sentOutdated && !outdated);
             sentOutdated = outdated;
             if (changed != null || notifyAll) {
                 sink.replaced(changed == null ? Set.of() : changed, notifyAll);
             }
+            sink.confirmed();
         }
 
         @Override
         public void lost(String reason) {
-            LOG.info("endpoint table: listing all instances again after revision {}: {}", revision, reason);
+            if (service == null) {
+                LOG.info("endpoint table: listing all instances again after revision {}: {}", revision, reason);
+            }
+            sink.failed(new HistoryLostException(reason));
         }
 
         @Override
         public void failed(Throwable cause) {
             LOG.debug("endpoint table: cannot follow the instances, trying again: {}", cause.toString());
+            cancelLoad();
+            sink.failed(cause);
         }
     }
 }

@@ -6,6 +6,7 @@ import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.table.RecordReader.InstanceName;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -33,6 +34,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Stored instances take at most {@link #maxBytes}. Together with lost instances, and with the changed instances of a list that
  * is being loaded, they take at most a quarter more.
+ *
+ * <p>After {@link #keepOnly} it holds single services, each with its own list and watch. Their changes arrive in any order, so
+ * the revision of a snapshot is the highest of them.
  */
 final class TableModel {
     static final int MAX_EMPTY_SERVICES = 1_000;
@@ -49,6 +53,12 @@ final class TableModel {
     private TableSpace space = new TableSpace();
     private volatile long maxBytes = Runtime.getRuntime().maxMemory() / 4;
     private volatile long bytes;
+    private volatile long ordinaryBytes;
+    private volatile int ordinaryInstances;
+    private boolean whole = true;
+    /** Changed instances in the lists of single services that are being read. */
+    private long loadingBytes;
+
     private long generation;
     private long index;
     private long evictedIndex;
@@ -114,7 +124,26 @@ final class TableModel {
 
     /** Begins a list. The content stays as it is until {@link #replace}. */
     Load load() {
-        return new Load();
+        return load(null, false);
+    }
+
+    /**
+     * Begins a list of one service, or of all if it is null. It has to be cancelled, or to replace the content.
+     *
+     * @param stale whether it is read from one member, without a quorum
+     */
+    Load load(@Nullable String service, boolean stale) {
+        return new Load(service, stale);
+    }
+
+    /** Returns the memory of the stored instances without the large ones, which they can displace. Thread-safe. */
+    long ordinaryBytes() {
+        return ordinaryBytes;
+    }
+
+    /** Returns the number of the instances in {@link #ordinaryBytes}. Thread-safe. */
+    int ordinaryInstances() {
+        return ordinaryInstances;
     }
 
     /** A list that is being read. Keeps no values, and shares unchanged instances with the current content. */
@@ -126,13 +155,40 @@ final class TableModel {
         /** Keys without an id that were written after the current content. */
         private final List<String> otherKeys = new ArrayList<>();
 
+        private final @Nullable String service;
+        private final boolean stale;
+        /** A list has a lower revision only if the store was restored. */
+        private final long knownRevision = snapshot.revision();
+
+        private final long knownGeneration = generation;
         private TableSpace listedSpace = new TableSpace();
         private long changedBytes;
         private boolean cancelled;
 
+        private Load(@Nullable String service, boolean stale) {
+            this.stale = stale;
+            this.service = service;
+        }
+
+        /** Whether a record was left out. */
+        boolean isIncomplete() {
+            return !listedSpace.omissions().isEmpty();
+        }
+
+        /** Whether the list nearly fills the table. */
+        boolean isFull() {
+            return isNearLimit(listedSpace.bytes());
+        }
+
+        private void changed(long bytes) {
+            changedBytes += bytes;
+            loadingBytes += service == null ? 0 : bytes;
+        }
+
         /** Releases the memory of a list that will not replace the content. Its further records are ignored. */
         void cancel() {
             cancelled = true;
+            changed(-changedBytes);
             listedSpace = new TableSpace();
             listed.clear();
             indexes.clear();
@@ -149,6 +205,9 @@ final class TableModel {
                 return;
             }
             InstanceName name = InstanceName.of(pair.key());
+            if (service != null && (name == null || !name.service().equals(service))) {
+                return;
+            }
             if (name == null) {
                 boolean known = views.containsKey(pair.key().substring(InstanceRecord.INSTANCES.length()));
                 if (known && pair.modRevision() > snapshot.revision()) {
@@ -165,7 +224,8 @@ final class TableModel {
             }
             Instance known = equalStored(decoded);
             long size = known == null ? listedSpace.sizeOf(decoded) : 0;
-            if (size > 0 && changedBytes + size > spareBytes() && listedSpace.bytes() + size <= maxBytes) {
+            long pending = service == null ? changedBytes : loadingBytes;
+            if (size > 0 && pending + size > spareBytes() && listedSpace.bytes() + size <= maxBytes) {
                 // It fits into the next list, when the current content is gone.
                 listedSpace.omit(decoded, 0);
                 return false;
@@ -174,7 +234,7 @@ final class TableModel {
             if (!listedSpace.add(instance, maxBytes, this::remove)) {
                 return false;
             }
-            changedBytes += size;
+            changed(size);
             instancesOf(instance.service()).put(instance.id(), instance);
             if (lease == 0) {
                 withoutLease.add(instance);
@@ -185,12 +245,17 @@ final class TableModel {
         private void remove(Instance displaced) {
             instancesOf(displaced.service()).remove(displaced.id());
             withoutLease.remove(displaced);
-            changedBytes -= equalStored(displaced) == null ? displaced.heapBytes() : 0;
+            changed(equalStored(displaced) == null ? -displaced.heapBytes() : 0);
         }
 
         private SortedMap<String, Instance> instancesOf(String service) {
             return listed.computeIfAbsent(service, ignored -> new TreeMap<>());
         }
+    }
+
+    /** Whether this much memory leaves less than an eighth of the table free. */
+    boolean isNearLimit(long used) {
+        return used > maxBytes - maxBytes / 8;
     }
 
     private @Nullable Instance equalStored(Instance instance) {
@@ -207,6 +272,12 @@ final class TableModel {
      * @return names of the changed services
      */
     Set<String> replace(Load load, long revision, boolean wasConfirmed) {
+        if (load.service != null) {
+            return replace(load.service, load, revision, wasConfirmed);
+        }
+        // A service that was not held may have lost all instances meanwhile.
+        evictedIndex = whole ? evictedIndex : Math.max(evictedIndex, revision);
+        whole = true;
         Set<String> changed = new HashSet<>(space.omissions().services());
         changed.addAll(load.listedSpace.omissions().services());
         space = load.listedSpace;
@@ -215,11 +286,7 @@ final class TableModel {
         trackLosses(load, wasConfirmed);
         long minIndex = nextIndex();
         if (revision < snapshot.revision()) {
-            LOG.warn(
-                    "endpoint table: store revision decreased from {} to {} (restored from a backup?), resetting all indexes",
-                    snapshot.revision(),
-                    revision);
-            reset();
+            reset(revision);
             minIndex = 1;
         }
         for (String name : names) {
@@ -232,6 +299,75 @@ final class TableModel {
         }
         publish(revision);
         return changed;
+    }
+
+    /** Replaces one service. After a restore, the others keep their instances until their own lists arrive. */
+    private Set<String> replace(String name, Load load, long revision, boolean wasConfirmed) {
+        if (!load.stale && revision < load.knownRevision && generation == load.knownGeneration) {
+            Collection<ServiceView> others = views.values();
+            reset(revision);
+            others.forEach(view -> put(ServiceView.of(view.name(), revision, view.instances())));
+            publish(revision);
+        }
+        boolean known = views.containsKey(name);
+        boolean wasIncomplete = space.omissions().concern(name);
+        SortedMap<String, Instance> listed = load.listed.getOrDefault(name, Collections.emptySortedMap());
+        Map<String, SortedMap<String, Instance>> touched = new HashMap<>();
+        SortedMap<String, Instance> instances = touched.computeIfAbsent(name, this::storedInstances);
+        for (Instance last : List.copyOf(instances.values())) {
+            unregister(instances, last.id());
+            if (!listed.containsKey(last.id())) {
+                removed(last, wasConfirmed && !load.isIncomplete());
+            }
+        }
+        space.listed(name, load.listedSpace, storedLimit());
+        listed.values().forEach(one -> register(space.share(one), !load.withoutLease.contains(one), touched));
+        losses.decide(service -> instances);
+        addProtectionChanges(touched);
+        touched.remove(name);
+        // The revisions of earlier deletions are unknown, so a first list has its own revision as its index.
+        long lastWrite = known ? load.indexes.getOrDefault(name, 0L) : Math.max(revision, evictedIndex + 1);
+        boolean changed = replaceService(
+                name, losses.withSuspects(name, instances), lastWrite, revision, known ? nextIndex() : 0);
+        load.cancel();
+        Set<String> names = new HashSet<>(update(revision, touched, Map.of()));
+        if (changed || !known || wasIncomplete != space.omissions().concern(name)) {
+            names.add(name);
+        }
+        return names;
+    }
+
+    /** Begins to hold single services: these, unless they are incomplete. */
+    void keepOnly(Set<String> kept) {
+        Omissions omissions = space.omissions();
+        whole = false;
+        space.listByService();
+        emptyServices.clear();
+        kept.stream()
+                .filter(name -> !views.containsKey(name) && snapshot.holds(name) && snapshot.revision() > 0)
+                .forEach(name -> put(snapshot.service(name)));
+        views.keySet().stream()
+                .filter(name -> !kept.contains(name) || omissions.concern(name))
+                .forEach(this::forget);
+        publish(snapshot.revision());
+    }
+
+    /** Stops holding a single service. */
+    void drop(String name) {
+        forget(name);
+        space.listed(name, new TableSpace(), storedLimit());
+        publish(snapshot.revision());
+    }
+
+    private void forget(String name) {
+        SortedMap<String, Instance> instances = storedInstances(name);
+        for (Instance last : List.copyOf(instances.values())) {
+            unregister(instances, last.id());
+            removed(last, false);
+        }
+        protection.forget(name);
+        losses.withSuspects(name, instances);
+        evict(name);
     }
 
     /** Compares a list with the current content. */
@@ -296,28 +432,35 @@ final class TableModel {
             @Nullable Instance instance,
             Map<String, SortedMap<String, Instance>> touched) {
         Pair pair = change.pair();
-        SortedMap<String, Instance> instances = touched.computeIfAbsent(name.service(), this::storedInstances);
-        Instance last = instances.remove(name.id());
+        Instance last = unregister(touched.computeIfAbsent(name.service(), this::storedInstances), name.id());
+        if (last == null && (change.deleted() || pair.createRevision() != pair.modRevision())) {
+            space.missingRecordEnded(name.service());
+        }
+        if (instance != null) {
+            register(instance, pair.lease() != 0, touched);
+        } else if (last != null) {
+            removed(last, change.deleted());
+        }
+    }
+
+    private @Nullable Instance unregister(SortedMap<String, Instance> instances, String id) {
+        Instance last = instances.remove(id);
         if (last != null) {
             protection.unregistered(last);
             space.remove(last);
-        } else if (change.deleted() || pair.createRevision() != pair.modRevision()) {
-            space.missingRecordEnded(name.service());
         }
-        if (instance == null) {
-            if (last != null) {
-                removed(last, change.deleted());
-            }
-            return;
-        }
-        losses.written(instance, pair.lease() != 0);
+        return last;
+    }
+
+    private void register(Instance instance, boolean hasLease, Map<String, SortedMap<String, Instance>> touched) {
+        losses.written(instance, hasLease);
         boolean added = space.add(instance, storedLimit(), displaced -> {
             touched.computeIfAbsent(displaced.service(), this::storedInstances).remove(displaced.id());
             protection.unregistered(displaced);
             removed(displaced, false);
         });
         if (added) {
-            instances.put(name.id(), instance);
+            touched.computeIfAbsent(instance.service(), this::storedInstances).put(instance.id(), instance);
         } else {
             protection.unregistered(instance);
             removed(instance, false);
@@ -340,7 +483,7 @@ final class TableModel {
         long minIndex = nextIndex();
         touched.forEach((name, instances) -> put(ServiceView.of(
                 name, Math.max(indexes.getOrDefault(name, 0L), minIndex), losses.withSuspects(name, instances))));
-        publish(revision);
+        publish(Math.max(revision, whole ? 0 : snapshot.revision()));
         return touched.keySet();
     }
 
@@ -359,7 +502,7 @@ final class TableModel {
 
     private boolean replaceService(
             String name, List<Instance> instances, long lastWrite, long revision, long minIndex) {
-        ServiceView before = snapshot.service(name);
+        ServiceView before = snapshot.view(name);
         boolean known = views.containsKey(name);
         long newIndex = Math.max(lastWrite, known ? before.index() : 0);
         boolean sameContent = before.instances().equals(instances);
@@ -379,19 +522,26 @@ final class TableModel {
         views = views.plus(view.name(), view);
         index = Math.max(index, view.index());
         emptyServices.remove(view.name());
-        if (view.instances().isEmpty()) {
+        if (whole && view.instances().isEmpty()) {
             emptyServices.add(view.name());
         }
         if (emptyServices.size() > MAX_EMPTY_SERVICES) {
-            String eldest = emptyServices.iterator().next();
-            emptyServices.remove(eldest);
-            ServiceView evicted = views.get(eldest);
-            views = views.minus(eldest);
-            evictedIndex = Math.max(evictedIndex, evicted == null ? 0 : evicted.index());
+            evict(emptyServices.iterator().next());
         }
     }
 
-    private void reset() {
+    private void evict(String name) {
+        emptyServices.remove(name);
+        ServiceView evicted = views.get(name);
+        views = views.minus(name);
+        evictedIndex = Math.max(evictedIndex, evicted == null ? 0 : evicted.index());
+    }
+
+    private void reset(long revision) {
+        LOG.warn(
+                "endpoint table: store revision decreased from {} to {} (restored from a backup?), resetting all indexes",
+                snapshot.revision(),
+                revision);
         views = TreePMap.empty();
         emptyServices.clear();
         generation++;
@@ -401,8 +551,15 @@ final class TableModel {
 
     private void publish(long revision) {
         bytes = space.bytes() + protection.bytes();
+        ordinaryBytes = space.ordinaryBytes();
+        ordinaryInstances = space.ordinaryInstances();
         snapshot = new TableSnapshot(
-                generation, revision, index, evictedIndex, views, space.omissions(), losses::lookedUp);
+                new Lookup.Version(generation, revision, index),
+                whole,
+                evictedIndex,
+                views,
+                space.omissions(),
+                losses::lookedUp);
     }
 
     private SortedMap<String, Instance> storedInstances(String name) {

@@ -7,9 +7,11 @@ import org.pcollections.TreePMap;
 
 /** Immutable content of the endpoint table at one revision. */
 public final class TableSnapshot {
-    static final TableSnapshot EMPTY = new TableSnapshot(0, 0, 0, 0, TreePMap.empty(), Omissions.NONE, name -> {});
+    static final TableSnapshot EMPTY =
+            new TableSnapshot(new Lookup.Version(0, 0, 0), true, 0, TreePMap.empty(), Omissions.NONE, name -> {});
 
     private final Lookup.Version version;
+    private final boolean whole;
     private final long evictedIndex;
     /** Persistent: copying all services for each registration would dominate the processor time. */
     private final TreePMap<String, ServiceView> views;
@@ -18,20 +20,20 @@ public final class TableSnapshot {
     private final Consumer<String> onProtectedLookup;
 
     /**
-     * @param index revision of the last change of any service
+     * @param whole whether it has all services, and not only those in {@code views}
      * @param evictedIndex highest index of the evicted services without instances
      * @param views by name, including services without instances
      * @param onProtectedLookup called with the name of a protected service when it is looked up, on any thread
      */
     TableSnapshot(
-            long generation,
-            long revision,
-            long index,
+            Lookup.Version version,
+            boolean whole,
             long evictedIndex,
             TreePMap<String, ServiceView> views,
             Omissions omissions,
             Consumer<String> onProtectedLookup) {
-        this.version = new Lookup.Version(generation, revision, index);
+        this.version = version;
+        this.whole = whole;
         this.omissions = omissions;
         this.evictedIndex = evictedIndex;
         this.views = views;
@@ -53,16 +55,42 @@ public final class TableSnapshot {
         return version;
     }
 
-    /** Returns a service; without instances if it is unknown or deregistered. */
+    /** Whether it has all services of the store. Otherwise it has those that are used; see {@link EndpointTable#onDemand}. */
+    public boolean holdsAll() {
+        return whole;
+    }
+
+    /** Whether it tells the instances of a service, or that there are none. */
+    public boolean holds(String service) {
+        return whole || views.containsKey(service);
+    }
+
+    /** Returns the services in memory that have no endpoints, also no suspects. */
+    public List<String> withoutEndpoints() {
+        return views.values().stream()
+                .filter(view -> view.endpoints().isEmpty() && !view.name().equals(HeldServices.NONE))
+                .map(ServiceView::name)
+                .toList();
+    }
+
+    /** Returns the number of services in memory, including some without instances. */
+    public int heldServices() {
+        return views.size() - (views.containsKey(HeldServices.NONE) ? 1 : 0);
+    }
+
+    /** Returns a service; without instances if it is unknown, deregistered or not held. */
     public ServiceView service(String name) {
-        ServiceView view = views.get(name);
-        if (view == null) {
-            return ServiceView.of(name, evictedIndex, List.of());
-        }
+        ServiceView view = view(name);
         if (view.isProtected()) {
             onProtectedLookup.accept(name);
         }
         return view;
+    }
+
+    /** Like {@link #service}, but does not count as a lookup. */
+    ServiceView view(String name) {
+        ServiceView view = views.get(name);
+        return view == null ? ServiceView.of(name, evictedIndex, List.of()) : view;
     }
 
     /** Returns a service as the result of a lookup. */

@@ -21,7 +21,10 @@ final class TableSpace {
     /** Without the shared texts. */
     private long ownBytes;
 
+    private long largeBytes;
+    private int ordinaryInstances;
     private Omissions omissions = Omissions.NONE;
+    private int maxNamed = Omissions.MAX_SERVICES;
     private long omittedBytes;
     /** Free memory after the last omission. */
     private long insufficientBytes;
@@ -30,6 +33,14 @@ final class TableSpace {
 
     long bytes() {
         return ownBytes + texts.bytes();
+    }
+
+    long ordinaryBytes() {
+        return bytes() - largeBytes;
+    }
+
+    int ordinaryInstances() {
+        return ordinaryInstances;
     }
 
     /** Returns an equal instance that shares its texts with those in the table. Large ones share none. */
@@ -71,9 +82,11 @@ final class TableSpace {
         }
         if (ordinary) {
             ownBytes += Footprint.ofSharing(instance);
+            ordinaryInstances++;
             texts.add(instance);
         } else {
             ownBytes += size;
+            largeBytes += size;
             large.add(new Large(size, instance));
         }
         return true;
@@ -83,25 +96,47 @@ final class TableSpace {
         long size = instance.heapBytes();
         if (size <= LARGE_BYTES) {
             ownBytes -= Footprint.ofSharing(instance);
+            ordinaryInstances--;
             texts.remove(instance);
         } else {
             ownBytes -= size;
+            largeBytes -= size;
             large.remove(new Large(size, instance));
         }
     }
 
     /** @param freeBytes free memory with which a new list would leave it out again */
     void omit(Instance instance, long freeBytes) {
-        omissions = omissions.with(instance.service(), 1);
+        omissions = omissions.with(instance.service(), 1, maxNamed);
         omittedBytes += sizeOf(instance);
         insufficientBytes = freeBytes;
+    }
+
+    /** Forgets all omissions, and names the service of each further one, because each is listed alone from now on. */
+    void listByService() {
+        omissions = Omissions.NONE;
+        omittedBytes = 0;
+        maxNamed = Integer.MAX_VALUE;
+    }
+
+    /** Replaces the omissions of a service with those of its list. */
+    void listed(String service, TableSpace list, long limit) {
+        if (omissions.concern(service)) {
+            omittedBytes -= omittedBytes / omissions.services().size();
+            omissions = omissions.without(service);
+        }
+        if (!list.omissions.isEmpty()) {
+            omissions = omissions.with(service, list.omissions.count(), maxNamed);
+            omittedBytes += list.omittedBytes;
+            insufficientBytes = Math.max(0, limit - bytes() - list.bytes());
+        }
     }
 
     /** An existing record that the table does not hold was replaced or deleted. */
     void missingRecordEnded(String service) {
         if (omissions.concern(service)) {
             omittedBytes -= omittedBytes / Math.max(1, omissions.count());
-            omissions = omissions.with(service, -1);
+            omissions = omissions.with(service, -1, maxNamed);
         }
     }
 

@@ -7,6 +7,7 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Notifies the subscribers of each service. The first change is delivered at once; changes within the next {@link
@@ -18,10 +19,11 @@ final class UpdateNotifier {
     static final String ALL = "";
 
     private final EventLoopExecutor loop;
-    private final Function<String, ServiceView> current;
+    private final Function<String, @Nullable ServiceView> current;
     private final Map<String, Topic> topics = new HashMap<>();
 
-    UpdateNotifier(EventLoopExecutor loop, Function<String, ServiceView> current) {
+    /** @param current returns null for a service that is not held */
+    UpdateNotifier(EventLoopExecutor loop, Function<String, @Nullable ServiceView> current) {
         this.loop = loop;
         this.current = current;
     }
@@ -51,10 +53,20 @@ final class UpdateNotifier {
         return names;
     }
 
-    void changed(Set<String> services, boolean reset) {
-        if (reset || !services.isEmpty()) {
-            changed(ALL, reset);
+    /** Notifies the subscribers of {@link #ALL}. */
+    void changedAny() {
+        changed(ALL, false);
+    }
+
+    /** Tells the subscribers of a service that is not held that the store does not have it. */
+    void absent(ServiceView view) {
+        Topic topic = topics.get(view.name());
+        if (topic != null) {
+            topic.subscribers.forEach(subscriber -> subscriber.offer(view, true));
         }
+    }
+
+    void changed(Set<String> services, boolean reset) {
         // Iterate over the smaller set: a list may contain thousands of services without subscribers.
         if (services.size() <= topics.size()) {
             services.forEach(service -> changed(service, reset));
@@ -91,6 +103,9 @@ final class UpdateNotifier {
 
         private void notifySubscribers() {
             ServiceView view = current.apply(service);
+            if (view == null) {
+                return;
+            }
             boolean reset = pendingReset;
             pending = false;
             pendingReset = false;

@@ -129,6 +129,11 @@ public record HeapShares(long heapBytes, long acceptedRequestBytes) {
         return Math.min(MAX_COUNT, heapBytes / CALL_BYTES);
     }
 
+    /** Number of queries over all services that are passed to a voter. Each has a connection with unread parts. */
+    public int forwardedQueries() {
+        return (int) (connections() / 4);
+    }
+
     /** Number of connections of all clients. */
     public long connections() {
         return Math.min(MAX_COUNT, heapBytes / CONNECTION_BYTES);

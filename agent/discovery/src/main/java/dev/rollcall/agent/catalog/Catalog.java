@@ -4,16 +4,21 @@ import dev.rollcall.agent.catalog.CatalogStatus.State;
 import dev.rollcall.agent.catalog.filter.Expression;
 import dev.rollcall.agent.catalog.filter.Filter;
 import dev.rollcall.registry.dns.DnsCatalog;
+import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.InstancePages;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.SnapshotIndex;
 import dev.rollcall.registry.table.Subscription;
 import dev.rollcall.registry.table.TableSnapshot;
 import io.vertx.core.Future;
+import io.vertx.core.Handler;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.WorkerExecutor;
+import io.vertx.ext.web.RoutingContext;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -23,13 +28,16 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Answers for all services; nothing else in an agent knows them all. It reads the latest snapshot of the endpoint table, so that
- * it returns the same state as {@link Lookup}.
+ * it returns the same state as {@link Lookup}. If the table holds single services, a voter answers instead, or the store is read
+ * page by page.
  *
  * <p>The first filtered query starts an index, and each query updates it to the snapshot. The index only preselects candidates
  * for the filter. All instances are tested if the index is starting, is behind, or if the filter selects more than a
@@ -40,6 +48,9 @@ public final class Catalog {
     public static final int MAX_QUERIES = 100;
     /** Memory of an indexed instance with two tags and three metadata pairs; measured and rounded up. */
     public static final int INSTANCE_BYTES = 1_200;
+
+    /** Route of {@link #search}. */
+    public static final String SEARCH_PATH = "/v1/instances/search";
 
     /** Memory of a tag or a metadata pair in the index, without its text. */
     private static final int VALUE_BYTES = 200;
@@ -74,6 +85,9 @@ public final class Catalog {
     private final AtomicBoolean updating = new AtomicBoolean();
     private final LongAdder indexed = new LongAdder();
     private final LongAdder scanned = new LongAdder();
+    private final Scans scans;
+    private final Forwarding forwarding;
+    private final RemoteSearches searches;
     private @Nullable WorkerExecutor worker;
     private volatile @Nullable String limitReason;
     /** Memory that an index of the last queried snapshot takes, or would take. */
@@ -86,6 +100,11 @@ public final class Catalog {
      * @param maxInstances limit of the index, in units of {@link #INSTANCE_BYTES}; above it there is no index
      */
     public Catalog(Vertx vertx, EndpointTable table, boolean enabled, long maxInstances) {
+        this(vertx, table, enabled, maxInstances, new VoterClient(vertx, () -> null, null, MAX_QUERIES));
+    }
+
+    /** @param voter answers while the table holds single services */
+    public Catalog(Vertx vertx, EndpointTable table, boolean enabled, long maxInstances, VoterClient voter) {
         // A method reference would load Hazelcast classes immediately.
         this(
                 vertx,
@@ -93,7 +112,8 @@ public final class Catalog {
                 enabled,
                 new Limits(maxInstances, 2_000, 5_000),
                 MemoryCheck::obstacle,
-                () -> InstanceIndex.start());
+                () -> InstanceIndex.start(),
+                voter);
     }
 
     Catalog(
@@ -102,7 +122,11 @@ public final class Catalog {
             boolean enabled,
             Limits limits,
             Supplier<@Nullable String> memoryCheck,
-            Supplier<InstanceIndex> factory) {
+            Supplier<InstanceIndex> factory,
+            VoterClient voter) {
+        this.scans = new Scans(vertx, limits.maxInstances() * INSTANCE_BYTES);
+        this.forwarding = new Forwarding(voter);
+        this.searches = new RemoteSearches(new EventLoopExecutor(vertx), this, voter);
         this.vertx = vertx;
         this.table = table;
         this.enabled = enabled;
@@ -111,11 +135,95 @@ public final class Catalog {
         this.starter = new IndexStarter(factory, limits.retryMs());
     }
 
-    /** Returns all services, as the same object while nothing changes. Fails with {@link Lookup.NotLoadedException}. */
+    /**
+     * Returns all services, as the same object while nothing changes; or only their version, see {@link Selection#paged}. Fails
+     * with {@link Lookup.NotLoadedException}.
+     */
     public Future<Selection> all() {
-        return table.ready().succeeded()
-                ? Future.succeededFuture(selections.of(table.snapshot()))
-                : Future.failedFuture(new Lookup.NotLoadedException());
+        if (!table.ready().succeeded()) {
+            return Future.failedFuture(new Lookup.NotLoadedException());
+        }
+        TableSnapshot snapshot = table.snapshot();
+        return snapshot.holdsAll()
+                ? Future.succeededFuture(selections.of(snapshot))
+                : table.versionOfAll().map(version -> new Selection(List.of(), version, false, true));
+    }
+
+    /** Whether the table has all services, or is not loaded yet. */
+    public boolean isLocal() {
+        return !table.ready().succeeded() || table.snapshot().holdsAll();
+    }
+
+    /** Returns the handler of a query over all services: a voter answers it if this agent does not hold them. */
+    public Handler<RoutingContext> orVoter(Handler<RoutingContext> handler) {
+        return context -> {
+            if (isLocal()) {
+                handler.handle(context);
+            } else {
+                forwarding.handle(context, handler);
+            }
+        };
+    }
+
+    /** Lets a reader have the pages of all instances in the store, until its future completes. Few run at the same time. */
+    public <T> Future<T> scan(Function<InstancePages, Future<T>> reader) {
+        return scans.run(() -> reader.apply(table.pages(stored -> true)));
+    }
+
+    /**
+     * Passes all pages of a {@link #scan} to a receiver, which has to {@link #requireRoom} for what it keeps.
+     *
+     * @param candidates see {@link EndpointTable#pages}
+     */
+    public Future<Void> forEach(Predicate<String> candidates, Consumer<List<ServiceView>> receiver) {
+        return scans.run(() -> {
+            Promise<Void> read = Promise.promise();
+            forEach(table.pages(candidates), receiver, read);
+            return read.future();
+        });
+    }
+
+    private static void forEach(InstancePages pages, Consumer<List<ServiceView>> receiver, Promise<Void> read) {
+        if (!pages.hasNext()) {
+            read.complete();
+            return;
+        }
+        pages.next()
+                .map(page -> {
+                    receiver.accept(page);
+                    return true;
+                })
+                .onComplete(received -> forEach(pages, receiver, read), read::fail);
+    }
+
+    /** @throws CatalogException if the result of a scan may not have this size */
+    public void requireRoom(long bytes) {
+        long limit = limits.maxInstances() * INSTANCE_BYTES;
+        if (bytes > limit) {
+            throw new CatalogException("the result is larger than the " + limit
+                    + " bytes that this agent has for it: ask an agent with more memory");
+        }
+    }
+
+    /** Finds the first matches among all instances. */
+    public Future<List<Instance>> search(InstanceSearch search) {
+        if (!table.ready().succeeded()) {
+            return Future.failedFuture(new Lookup.NotLoadedException());
+        }
+        TableSnapshot snapshot = table.snapshot();
+        return snapshot.holdsAll()
+                ? run(deadline -> search.new Matches().add(snapshot.services()).found)
+                : searches.find(search);
+    }
+
+    /** Returns services among whose instances are all those of an agent. */
+    public Future<List<ServiceView>> withInstancesOf(String agent) {
+        return isLocal()
+                ? all().map(Selection::services)
+                : search(new InstanceSearch(InstanceSearch.By.AGENT, agent))
+                        .map(found -> found.stream()
+                                .map(instance -> ServiceView.of(instance.service(), 0, List.of(instance)))
+                                .toList());
     }
 
     /** See {@link EndpointTable#subscribeAll}. */
@@ -125,7 +233,20 @@ public final class Catalog {
 
     /** Returns the indexes for DNS. */
     public DnsCatalog names() {
-        return DnsCatalog.of(table);
+        DnsCatalog local = DnsCatalog.of(table);
+        return new DnsCatalog() {
+            @Override
+            public Future<List<Instance>> at(String address) {
+                return isLocal() ? local.at(address) : search(new InstanceSearch(InstanceSearch.By.ADDRESS, address));
+            }
+
+            @Override
+            public Future<Boolean> hasTag(String tag) {
+                return isLocal()
+                        ? local.hasTag(tag)
+                        : search(new InstanceSearch(InstanceSearch.By.TAG, tag)).map(found -> !found.isEmpty());
+            }
+        };
     }
 
     /** Whether filtered queries are enabled. */
@@ -140,7 +261,10 @@ public final class Catalog {
      * @return fails with a {@link dev.rollcall.agent.catalog.filter.FilterException} or a {@link CatalogException}
      */
     public Future<Selection> query(String filter) {
-        return run(filter, search -> search.all(table.snapshot()));
+        TableSnapshot snapshot = table.snapshot();
+        return snapshot.holdsAll()
+                ? run(filter, search -> search.all(snapshot))
+                : Future.failedFuture(new CatalogException("this agent no longer holds all services: try again"));
     }
 
     /** Finds the instances of one service that match a filter. */
@@ -148,8 +272,18 @@ public final class Catalog {
         return run(filter, search -> search.of(service));
     }
 
+    /** Finds the instances of a page that match a filter. */
+    public Future<List<ServiceView>> query(List<ServiceView> page, String filter) {
+        return run(
+                filter,
+                search -> page.stream()
+                        .map(search::of)
+                        .filter(view -> !view.instances().isEmpty())
+                        .toList());
+    }
+
     private <T> Future<T> run(String filter, Function<Search, T> query) {
-        return run(deadline -> query.apply(new Search(Filter.parse(filter), index(), deadline)));
+        return run(deadline -> query.apply(new Search(Filter.parse(filter), isLocal() ? index() : null, deadline)));
     }
 
     /**
@@ -192,7 +326,7 @@ public final class Catalog {
     /** Applies pending changes in steps, so that queued queries can run in between. */
     private void updateLater() {
         InstanceIndex index = starter.running();
-        if (index != null && updating.compareAndSet(false, true)) {
+        if (index != null && isLocal() && updating.compareAndSet(false, true)) {
             worker().executeBlocking(() -> updateIndex(index, table.snapshot()), false)
                     .onComplete(step -> {
                         updating.set(false);

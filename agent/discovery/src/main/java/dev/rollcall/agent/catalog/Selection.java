@@ -9,9 +9,16 @@ import java.util.List;
  * The instances of all services, or those that match a filter.
  *
  * @param services services with such instances, sorted by name
+ * @param paged whether this agent does not hold them, so that {@code services} is empty and they have to be read with {@link
+ *     Catalog#scan}
  */
-public record Selection(List<ServiceView> services, Lookup.Version version, boolean incomplete)
+public record Selection(List<ServiceView> services, Lookup.Version version, boolean incomplete, boolean paged)
         implements Lookup.Result {
+    /** Creates a selection that is in memory. */
+    public Selection(List<ServiceView> services, Lookup.Version version, boolean incomplete) {
+        this(services, version, incomplete, false);
+    }
+
     static Selection of(TableSnapshot snapshot) {
         return new Selection(snapshot.services(), snapshot.version(), snapshot.isIncomplete());
     }

@@ -102,7 +102,7 @@ public final class AgentSessions {
         return lookup.isStale()
                 ? Future.failedFuture(new RefusedOperation(
                         RefusedOperation.Kind.BUSY, "this agent has not loaded the health checks yet: try again"))
-                : catalog.all().map(all -> SessionChecks.of(session, all.services()));
+                : catalog.withInstancesOf(session.node()).map(services -> SessionChecks.of(session, services));
     }
 
     /** Fails if the user of this agent may not renew or end a session that another user has created. */

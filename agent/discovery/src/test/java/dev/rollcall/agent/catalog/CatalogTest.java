@@ -39,7 +39,7 @@ class CatalogTest {
     }
 
     private Catalog catalog(Supplier<InstanceIndex> factory, Catalog.Limits limits) {
-        Catalog created = new Catalog(vertx, store.table(), true, limits, () -> null, factory);
+        Catalog created = new Catalog(vertx, store.table(), true, limits, () -> null, factory, noVoter());
         catalog = created;
         return created;
     }
@@ -145,9 +145,16 @@ class CatalogTest {
 
     @Test
     void scansAllInstancesWithoutMemoryForIndex() {
-        Catalog created = new Catalog(vertx, store.table(), true, DEFAULT_LIMITS, () -> "too little", () -> {
-            throw new AssertionError();
-        });
+        Catalog created = new Catalog(
+                vertx,
+                store.table(),
+                true,
+                DEFAULT_LIMITS,
+                () -> "too little",
+                () -> {
+                    throw new AssertionError();
+                },
+                noVoter());
         assertEquals(List.of("web/a"), ids(created, "zone == eu"));
         assertEquals(State.LIMITED, created.status().state());
         assertEquals("too little", created.status().problem());
@@ -191,7 +198,8 @@ class CatalogTest {
                     go.join();
                     return "too little";
                 },
-                InstanceIndex::start);
+                InstanceIndex::start,
+                noVoter());
         List<Future<Selection>> waiting = IntStream.range(0, Catalog.MAX_QUERIES)
                 .mapToObj(i -> created.query("zone == eu"))
                 .toList();
@@ -208,5 +216,9 @@ class CatalogTest {
         assertEquals(
                 "an index requires 256 MiB of memory outside the heap, available are 128",
                 MemoryCheck.obstacle(256L << 20, 128L << 20));
+    }
+
+    private VoterClient noVoter() {
+        return new VoterClient(vertx, () -> null, null, 1);
     }
 }

@@ -188,8 +188,11 @@ public record AgentConfig(
             String datacenter,
             boolean protection,
             boolean scriptChecks,
-            DnsConfig dns) {
+            DnsConfig dns,
+            Set<String> heldServices,
+            boolean holdUsedOnly) {
         public Discovery {
+            heldServices = Set.copyOf(heldServices);
             services = List.copyOf(services);
         }
     }

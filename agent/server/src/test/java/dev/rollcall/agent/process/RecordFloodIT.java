@@ -335,11 +335,9 @@ class RecordFloodIT {
             filler.write("record", store.put(InstanceRecord.instanceKey(service, "f" + i), record.encode()));
             filler.write("small records", filler.smallRecords(service));
         }
-        for (LimitedAgent agent : List.of(voter, client)) {
-            Await.until(
-                    agent + " has a full table", () -> agent.monitor.metric("rollcall_table_omitted_instances") > 0);
-            Await.until(agent + " says so", () -> agent.log().contains("endpoint table: incomplete"));
-        }
+        Await.until("the voter has a full table", () -> voter.monitor.metric("rollcall_table_omitted_instances") > 0);
+        Await.until("the voter says so", () -> voter.log().contains("endpoint table: incomplete"));
+        Await.until("the client holds single services", () -> client.monitor.metric("rollcall_table_holds_all") == 0);
     }
 
     private void probe() throws Exception {

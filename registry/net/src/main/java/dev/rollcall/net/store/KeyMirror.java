@@ -39,6 +39,7 @@ public final class KeyMirror<C> {
     private static final long AUDIT_MS_PER_KEY = 20;
 
     private static final int COMPARED_KEYS = 128;
+    private static final int COMPARED_KEYS_OF_PART = 4;
     /** Limit of the changes that wait for the comparison. */
     private static final int MAX_HELD_BYTES = 256 << 10;
     /** Memory of a change beside its key and value. */
@@ -46,6 +47,7 @@ public final class KeyMirror<C> {
 
     private enum Mode {
         RANGE,
+        PART,
         KEYS,
         AUDITED_KEYS,
         CHANGES
@@ -123,6 +125,9 @@ public final class KeyMirror<C> {
 
     private long auditNanos;
     private boolean verified;
+    /** Whether a probe of a mirror {@link #ofPart} is due or running. */
+    private boolean probing;
+
     private boolean closed;
     private volatile long currentNanos;
     private volatile @Nullable Throwable failure;
@@ -142,6 +147,15 @@ public final class KeyMirror<C> {
     public static <C> KeyMirror<C> ofRange(
             EventLoop loop, KeySource<C> source, Listener<C> listener, Supplier<Load<C>> loads) {
         return new KeyMirror<>(Mode.RANGE, loop, source, listener, loads);
+    }
+
+    /**
+     * Creates a mirror of one of many ranges that share a watch stream. Probes of all would cost too much, so its owner has
+     * one of them {@link #audit} the store in turn, and tells the others with {@link #extend}.
+     */
+    public static <C> KeyMirror<C> ofPart(
+            EventLoop loop, KeySource<C> source, Listener<C> listener, Supplier<Load<C>> loads) {
+        return new KeyMirror<>(Mode.PART, loop, source, listener, loads);
     }
 
     /**
@@ -184,7 +198,7 @@ public final class KeyMirror<C> {
         }
         abandon();
         if (loads == null) {
-            watch();
+            watch(false);
         } else {
             revision = 0;
             list(loads.get());
@@ -194,7 +208,26 @@ public final class KeyMirror<C> {
     /** Starts a mirror {@link #ofAuditedKeys} without a list, because its owner knows the keys as of this revision. */
     public void startAfter(long known) {
         revision = known;
-        watch();
+        watch(true);
+    }
+
+    /** Searches for missed changes in a mirror {@link #ofPart}. Returns false if it has no watch, or is searching already. */
+    public boolean audit() {
+        if (!verified || probing) {
+            return false;
+        }
+        probing = true;
+        probe();
+        return true;
+    }
+
+    /** The store has responded to a request of this time, on the connection that has the watch of this mirror {@link #ofPart}. */
+    public void extend(long askedNanos) {
+        if (TimeUnit.NANOSECONDS.toMillis(askedNanos - currentNanos) > PROBE_INTERVAL_MS + RECHECK_MS) {
+            audit();
+        } else if (verified && !probing && askedNanos - currentNanos > 0) {
+            currentNanos = askedNanos;
+        }
     }
 
     /** Lists the keys again, unless a list is being read or is due anyway. */
@@ -217,6 +250,11 @@ public final class KeyMirror<C> {
         return elapsedMs(currentNanos);
     }
 
+    /** Returns the time from which {@link #ageMs} counts. Thread-safe. */
+    public long currentNanos() {
+        return currentNanos;
+    }
+
     /** Returns why the store cannot be followed; null if it can, or if only a watch has ended. Thread-safe. */
     public @Nullable Throwable failure() {
         return failure;
@@ -225,7 +263,7 @@ public final class KeyMirror<C> {
     private void list(Load<C> load) {
         long askedNanos = loop.nanoTime();
         long listing = attempt;
-        Fingerprint listed = new Fingerprint(COMPARED_KEYS, 1);
+        Fingerprint listed = new Fingerprint(mode == Mode.PART ? COMPARED_KEYS_OF_PART : COMPARED_KEYS, 1);
         // A list has no time limit, but each page has.
         schedule(CALL_TIMEOUT_MS, this::listTimedOut);
         CompletionStage<Long> complete = source.list(page -> inAttempt(listing, () -> {
@@ -242,7 +280,7 @@ public final class KeyMirror<C> {
             revision = at;
             auditedRevision = 0;
             storeId = 0;
-            watch();
+            watch(mode == Mode.PART || mode == Mode.AUDITED_KEYS);
             load.complete(at);
             failure = null;
             confirm(askedNanos);
@@ -256,24 +294,54 @@ public final class KeyMirror<C> {
     private void resume() {
         if (mode == Mode.KEYS || mode == Mode.AUDITED_KEYS || revision == 0) {
             start();
-            return;
+        } else if (mode == Mode.PART) {
+            resumeIfUnchanged();
+        } else {
+            resumeWithChanges();
         }
-        revision = Math.max(revision, auditedRevision);
-        verify(fingerprint.ofLastKey(revision), sample -> {
-            failure = null;
-            boolean identified = storeId != 0 && storeId == sample.storeId();
-            if (mode == Mode.RANGE && (sample.keys() == Sample.UNKNOWN || (fingerprint.isBlind() && !identified))) {
-                start();
+    }
+
+    /** Most small ranges have not changed during an outage. One call shows that, and that they are current. */
+    private void resumeIfUnchanged() {
+        long askedNanos = loop.nanoTime();
+        Expectation expected = fingerprint.ofCurrentRange();
+        await(source.sample(expected.query()), sample -> {
+            if (isReplaced(sample, revision)) {
+                replaced();
+            } else if (sample.keys() == Sample.UNKNOWN || fingerprint.isBlind() || !expected.isMetBy(sample)) {
+                resumeWithChanges();
             } else {
-                watch();
+                revision = sample.revision();
+                storeId = sample.storeId();
+                failure = null;
+                watch(true);
+                confirm(askedNanos);
             }
         });
     }
 
-    private void watch() {
+    private void resumeWithChanges() {
+        revision = Math.max(revision, auditedRevision);
+        verify(fingerprint.ofLastKey(revision), sample -> {
+            failure = null;
+            boolean identified = storeId != 0 && storeId == sample.storeId();
+            if (isRange() && (sample.keys() == Sample.UNKNOWN || (fingerprint.isBlind() && !identified))) {
+                start();
+            } else {
+                watch(false);
+            }
+        });
+    }
+
+    private boolean isRange() {
+        return mode == Mode.RANGE || mode == Mode.PART;
+    }
+
+    /** @param audited whether the content was just read, and later audits make up for the comparison */
+    private void watch(boolean audited) {
         abandon();
         long watching = attempt;
-        Expectation expected = mode == Mode.RANGE ? fingerprint.ofRange(revision) : fingerprint.ofLastKey(revision);
+        Expectation expected = isRange() ? fingerprint.ofRange(revision) : fingerprint.ofLastKey(revision);
         KeySource.Watch opened = source.watch(revision == 0 ? 0 : revision + 1, new KeySource.Handler<>() {
             @Override
             public void changes(long through, List<C> changes) {
@@ -293,9 +361,10 @@ public final class KeyMirror<C> {
         });
         watch = opened;
         await(opened.opened(), none -> {
-            if (mode == Mode.AUDITED_KEYS) {
-                opened(0);
+            if (audited) {
+                opened(storeId);
             } else {
+                probing = mode == Mode.PART;
                 verify(expected, sample -> opened(sample.storeId()));
             }
         });
@@ -310,7 +379,9 @@ public final class KeyMirror<C> {
         progressNanos = openedNanos;
         auditNanos = openedNanos;
         if (mode == Mode.RANGE) {
-            scheduleProbe();
+            scheduleProbe(currentNanos);
+        } else if (probing) {
+            schedule(1, this::probe);
         } else if (mode == Mode.KEYS) {
             schedule(RELIST_INTERVAL_MS, this::start);
         }
@@ -374,8 +445,8 @@ public final class KeyMirror<C> {
         retry(new HistoryLostException("the store has another history, for example after a restore"));
     }
 
-    private void scheduleProbe() {
-        schedule(Math.max(1, PROBE_INTERVAL_MS - ageMs()), this::probe);
+    private void scheduleProbe(long confirmedNanos) {
+        schedule(Math.max(1, PROBE_INTERVAL_MS - elapsedMs(confirmedNanos)), this::probe);
     }
 
     /**
@@ -386,7 +457,7 @@ public final class KeyMirror<C> {
     private void probe() {
         long askedNanos = loop.nanoTime();
         long reached = revision;
-        boolean audit = askedNanos - auditNanos >= 0 || ageMs() > PROBE_INTERVAL_MS + RECHECK_MS;
+        boolean audit = probing || askedNanos - auditNanos >= 0 || ageMs() > PROBE_INTERVAL_MS + RECHECK_MS;
         Expectation expected = audit ? fingerprint.ofCurrentRange() : Fingerprint.ofNoKey(0);
         await(source.sample(expected.query()), sample -> {
             boolean met = expected.isMetBy(sample);
@@ -398,8 +469,13 @@ public final class KeyMirror<C> {
                     auditedRevision = revision == reached && sample.keys() != Sample.UNKNOWN ? sample.revision() : 0;
                 }
                 progressNanos = loop.nanoTime();
+                if (probing) {
+                    probing = false;
+                    storeId = sample.storeId();
+                } else {
+                    scheduleProbe(askedNanos);
+                }
                 confirm(askedNanos);
-                scheduleProbe();
             } else {
                 behind(new Awaited(sample.revision(), askedNanos));
             }
@@ -458,6 +534,7 @@ public final class KeyMirror<C> {
     private void abandon() {
         attempt++;
         verified = false;
+        probing = false;
         awaited = null;
         held.clear();
         heldBytes = 0;

@@ -20,6 +20,8 @@ final class ServiceChecks {
     /** Those of a check can be secrets, and the output is part of a support bundle. */
     private static final Pattern URL_PARAMETERS = Pattern.compile("(://[^\\s?]*\\?)\\S*[^\\s:]");
 
+    private static final double CAPACITY_WARNING = 0.8;
+
     private ServiceChecks() {}
 
     static CheckOutcome services(ClusterReport report) {
@@ -45,6 +47,15 @@ final class ServiceChecks {
                 findings.add(new Finding(
                         name + " leaves " + (long) omitted + " instances out of its lists",
                         "give it more memory (-Xmx), or deregister instances or shorten their tags and metadata"));
+            }
+            double capacity = agent.metrics().value("rollcall_registry_capacity_instances");
+            double instances = agent.metrics().value("rollcall_registry_instances");
+            if (capacity > 0 && instances >= CAPACITY_WARNING * capacity) {
+                findings.add(new Finding(
+                        "the memory of " + name + " holds " + (long) capacity + " instances, and " + (long) instances
+                                + " are registered: " + (instances < capacity ? "beyond that it refuses" : "it refuses")
+                                + " new ones",
+                        "give the voters more memory, or deregister instances or shorten their tags and metadata"));
             }
         });
         int services = report.services().size();

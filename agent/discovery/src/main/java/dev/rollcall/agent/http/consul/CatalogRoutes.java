@@ -1,26 +1,31 @@
 package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.agent.catalog.Catalog;
+import dev.rollcall.agent.catalog.PagedList;
 import dev.rollcall.agent.catalog.Selection;
 import dev.rollcall.agent.http.Bodies;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.Parameters;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.TableQueries.Elements;
+import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.registry.dns.DerivedLabel;
+import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
-import io.vertx.core.buffer.Buffer;
+import io.vertx.core.Handler;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.ext.web.RoutingContext;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
@@ -28,8 +33,10 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.Spliterators;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +48,9 @@ final class CatalogRoutes {
     private static final Elements<ServiceEntry> SERVICES = new Elements<>(Schema.SERVICES, ServiceEntry::serviceJson);
     private static final Elements<Node> NODES = new Elements<>(Schema.NODES, Node::json);
     private static final Elements<Check> CHECKS = new Elements<>(Schema.CHECKS, Check::json);
+
+    /** Memory of a node with its name and address in a map. */
+    private static final int NODE_BYTES = 200;
 
     private final Lookup lookup;
     private final Catalog catalog;
@@ -61,44 +71,80 @@ final class CatalogRoutes {
         ConsulResponse.json(context, new JsonArray().add(agent.datacenter()));
     }
 
-    void services(RoutingContext context) {
-        Predicate<ServiceEntry> nodeMeta = nodeMeta(context);
-        if (!TableQueries.hasFilter(context) && !hasNodeMeta(context)) {
-            Topic<Selection> topic =
-                    Topic.all(catalog, snapshot -> serviceTags.of(snapshot).index());
-            queries.await(
-                    context,
-                    topic,
-                    snapshot -> queries.sendShared(
-                            context,
-                            serviceTags.of(snapshot),
-                            () -> encode(
-                                    context,
-                                    snapshot.services().stream()
-                                            .flatMap(view -> ServiceTags.of(view.instances()).entrySet().stream()))));
-            return;
-        }
-        // A filter can test any field of an instance.
-        queries.query(
-                context,
-                everything,
-                CATALOG,
-                snapshot -> entries(snapshot).filter(nodeMeta),
-                entries -> queries.send(
-                        context,
-                        encode(
-                                context,
-                                ServiceTags.of(
-                                        entries.map(ServiceEntry::instance).toList())
-                                        .entrySet()
-                                        .stream())));
+    /** Returns the handler of a query over all services; see {@link Catalog#orVoter}. */
+    Handler<RoutingContext> ofAll(Handler<RoutingContext> handler) {
+        Handler<RoutingContext> anywhere = catalog.orVoter(handler);
+        return context -> {
+            CommonParameters.requireDatacenter(context, agent.datacenter());
+            anywhere.handle(context);
+        };
     }
 
-    private static Iterator<Buffer> encode(RoutingContext context, Stream<Map.Entry<String, SortedSet<String>>> tags) {
+    void services(RoutingContext context) {
+        Predicate<ServiceEntry> nodeMeta = nodeMeta(context);
+        TableQueries.checkFilter(context, CATALOG);
+        // A filter can test any field of an instance.
+        boolean filtered = TableQueries.hasFilter(context) || hasNodeMeta(context);
+        Topic<Selection> topic = filtered
+                ? everything
+                : Topic.all(
+                        catalog,
+                        all -> all.paged() ? all.index() : serviceTags.of(all).index());
+        queries.await(context, topic, all -> {
+            if (all.paged()) {
+                queries.send(
+                        context,
+                        new PagedList<>(
+                                tagsFormat(context),
+                                page -> queries.matching(
+                                                context,
+                                                CATALOG,
+                                                entries(all.with(page)).filter(nodeMeta))
+                                        .map(entries -> tags(entries.stream()).toList()),
+                                this::joined));
+            } else if (filtered) {
+                queries.select(
+                        context,
+                        CATALOG,
+                        () -> entries(all).filter(nodeMeta),
+                        entries -> queries.send(
+                                context, tagsFormat(context).parts(tags(entries).iterator())));
+            } else {
+                queries.sendShared(
+                        context,
+                        serviceTags.of(all),
+                        () -> tagsFormat(context)
+                                .parts(all.services().stream()
+                                        .flatMap(view -> ServiceTags.of(view.instances()).entrySet().stream())
+                                        .iterator()));
+            }
+        });
+    }
+
+    /** Returns the tags of the services of these instances, in the order of the services. */
+    private static Stream<Map.Entry<String, SortedSet<String>>> tags(Stream<ServiceEntry> entries) {
+        return entries
+                .map(ServiceEntry::instance)
+                .collect(Collectors.groupingBy(Instance::service, LinkedHashMap::new, Collectors.toList()))
+                .values()
+                .stream()
+                .flatMap(instances -> ServiceTags.of(instances).entrySet().stream());
+    }
+
+    private Map.@Nullable Entry<String, SortedSet<String>> joined(
+            Map.Entry<String, SortedSet<String>> last, Map.Entry<String, SortedSet<String>> next) {
+        if (!last.getKey().equals(next.getKey())) {
+            return null;
+        }
+        last.getValue().addAll(next.getValue());
+        catalog.requireRoom(Footprint.of(last.getValue().toArray(String[]::new)));
+        return last;
+    }
+
+    private static ListResponses.Format<Map.Entry<String, SortedSet<String>>> tagsFormat(RoutingContext context) {
         String space = context.request().params().contains("pretty") ? "\n  " : "";
-        return new ListResponses.Format<Map.Entry<String, SortedSet<String>>>(
-                        "{", "}", service -> encode(space + Json.encode(service.getKey()), service.getValue()))
-                .parts(tags.iterator());
+        return new ListResponses.Format<>(
+                "{", "}", service -> encode(space + Json.encode(service.getKey()), service.getValue()));
     }
 
     /** The tags of one service can be most of the table, so each is a piece of its own. */
@@ -129,11 +175,21 @@ final class CatalogRoutes {
 
     void nodes(RoutingContext context) {
         boolean none = hasNodeMeta(context);
-        queries.list(
+        queries.listAll(
                 context,
                 everything,
                 NODES,
-                snapshot -> none ? Stream.empty() : nodesByName(snapshot).values().stream());
+                all -> none ? Stream.empty() : nodesByName(all).values().stream(),
+                all -> TableQueries.read(
+                        context,
+                        none ? Future.succeededFuture(List.<Node>of()) : nodes(all),
+                        nodes -> queries.select(
+                                context,
+                                NODES,
+                                nodes::stream,
+                                found -> queries.send(
+                                        context,
+                                        TableQueries.format(context, NODES).parts(found.iterator())))));
     }
 
     void node(RoutingContext context) {
@@ -163,24 +219,43 @@ final class CatalogRoutes {
             RoutingContext context, String unknown, String open, Function<ServiceEntry, String> encode, String close) {
         String name = context.pathParam("name");
         String space = context.request().params().contains("pretty") ? "\n  " : "";
-        queries.query(
+        TableQueries.checkFilter(context, SERVICES);
+        queries.await(
                 context,
                 everything,
-                SERVICES,
-                snapshot -> entriesOf(snapshot, name),
-                entries -> TableQueries.read(context, catalog.all(), all -> {
-                    Node node = find(all, name);
+                all -> TableQueries.read(context, withNode(all, name), some -> {
+                    Node node = find(some, name);
                     if (node == null) {
                         ConsulResponse.jsonHead(context).end(Bodies.of(context, unknown));
                         return;
                     }
                     String head = "{\"Node\":" + node.json().encode() + ",\"Services\":" + open;
-                    queries.send(
+                    ListResponses.Format<ServiceEntry> format =
+                            new ListResponses.Format<>(head, entry -> space + encode.apply(entry), close + "}");
+                    queries.select(
                             context,
-                            new ListResponses.Format<ServiceEntry>(
-                                            head, entry -> space + encode.apply(entry), close + "}")
-                                    .parts(entries.iterator()));
+                            SERVICES,
+                            () -> entriesOf(some, name),
+                            entries -> queries.send(context, format.parts(entries.iterator())));
                 }));
+    }
+
+    /** Returns services in memory among whose instances are all those of a node. */
+    private Future<Selection> withNode(Selection all, String name) {
+        if (!all.paged()) {
+            return Future.succeededFuture(all);
+        }
+        List<ServiceView> found = new ArrayList<>();
+        AtomicLong bytes = new AtomicLong();
+        return catalog.forEach(
+                        stored -> true,
+                        page -> entriesOf(all.with(page), name)
+                                .map(ServiceEntry::instance)
+                                .forEach(instance -> {
+                                    catalog.requireRoom(bytes.addAndGet(instance.heapBytes()));
+                                    found.add(ServiceView.of(instance.service(), all.index(), List.of(instance)));
+                                }))
+                .map(read -> all.with(found));
     }
 
     /** Instances of one service with their health checks. */
@@ -208,7 +283,7 @@ final class CatalogRoutes {
 
     void checksOfNode(RoutingContext context) {
         String name = context.pathParam("name");
-        queries.list(
+        queries.listAll(
                 context,
                 everything,
                 CHECKS,
@@ -221,7 +296,7 @@ final class CatalogRoutes {
             throw new RejectedException(400, "Invalid check state: use any, passing, warning or critical");
         }
         Predicate<ServiceEntry> selected = nodeMeta(context);
-        queries.list(
+        queries.listAll(
                 context,
                 everything,
                 CHECKS,
@@ -234,15 +309,31 @@ final class CatalogRoutes {
     /** Returns the agents with services, and this agent; only the latter before the first list. */
     Future<Collection<Node>> nodes() {
         return catalog.all()
-                .map(this::nodesByName)
-                .otherwise(cause -> withThisAgent(new TreeMap<>()))
-                .map(Map::values);
+                .transform(all -> all.succeeded()
+                        ? nodes(all.result())
+                        : Future.succeededFuture(withThisAgent(new TreeMap<>()).values()));
+    }
+
+    private Future<Collection<Node>> nodes(Selection all) {
+        if (!all.paged()) {
+            return Future.succeededFuture(nodesByName(all).values());
+        }
+        SortedMap<String, Node> nodes = new TreeMap<>();
+        return catalog.forEach(stored -> true, page -> {
+                    addNodes(all.with(page), nodes);
+                    catalog.requireRoom((long) nodes.size() * NODE_BYTES);
+                })
+                .map(read -> withThisAgent(nodes).values());
     }
 
     private SortedMap<String, Node> nodesByName(Selection snapshot) {
         SortedMap<String, Node> nodes = new TreeMap<>();
-        entries(snapshot).forEach(entry -> nodes.merge(entry.node().name(), entry.node(), CatalogRoutes::merged));
+        addNodes(snapshot, nodes);
         return withThisAgent(nodes);
+    }
+
+    private void addNodes(Selection some, SortedMap<String, Node> nodes) {
+        entries(some).forEach(entry -> nodes.merge(entry.node().name(), entry.node(), CatalogRoutes::merged));
     }
 
     private SortedMap<String, Node> withThisAgent(SortedMap<String, Node> nodes) {

@@ -1,6 +1,8 @@
 package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.agent.catalog.Catalog;
+import dev.rollcall.agent.catalog.PagedList;
+import dev.rollcall.agent.catalog.Selection;
 import dev.rollcall.agent.catalog.filter.Filter;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.body.RejectedException;
@@ -63,21 +65,89 @@ final class TableQueries {
     /** Responds with a JSON array. */
     <S extends Lookup.Result, T> void list(
             RoutingContext context, Topic<S> topic, Elements<T> elements, Function<S, Stream<T>> content) {
-        ListResponses.Format<T> format = new ListResponses.Format<>(
+        JsonFields.Condition filter = filter(context, elements);
+        await(
+                context,
+                topic,
+                list -> list(context, topic.state().apply(list), elements, filter, () -> content.apply(list)));
+    }
+
+    private <T> void list(
+            RoutingContext context,
+            Object state,
+            Elements<T> elements,
+            JsonFields.@Nullable Condition filter,
+            Supplier<Stream<T>> content) {
+        ListResponses.Format<T> format = format(context, elements);
+        if (filter == null) {
+            sendShared(context, state, () -> format.parts(content.get().iterator()));
+        } else {
+            select(context, elements, filter, content, found -> send(context, format.parts(found.iterator())));
+        }
+    }
+
+    static <T> ListResponses.Format<T> format(RoutingContext context, Elements<T> elements) {
+        return new ListResponses.Format<>(
                 "[",
                 "]",
                 element -> ConsulResponse.pieces(context, "", elements.json().apply(element)));
-        if (hasFilter(context)) {
-            query(context, topic, elements, content, found -> send(context, format.parts(found.iterator())));
-        } else {
-            await(
-                    context,
-                    topic,
-                    snapshot -> sendShared(
-                            context,
-                            topic.state().apply(snapshot),
-                            () -> format.parts(content.apply(snapshot).iterator())));
-        }
+    }
+
+    /**
+     * Responds with a JSON array about all services.
+     *
+     * @param paged sends the response of an agent that does not hold them
+     */
+    <T> void listAll(
+            RoutingContext context,
+            Topic<Selection> topic,
+            Elements<T> elements,
+            Function<Selection, Stream<T>> content,
+            Consumer<Selection> paged) {
+        JsonFields.Condition filter = filter(context, elements);
+        await(context, topic, all -> {
+            if (all.paged()) {
+                paged.accept(all);
+            } else {
+                list(context, all, elements, filter, () -> content.apply(all));
+            }
+        });
+    }
+
+    /** Responds with a JSON array whose elements come from single instances of any service. */
+    <T> void listAll(
+            RoutingContext context,
+            Topic<Selection> topic,
+            Elements<T> elements,
+            Function<Selection, Stream<T>> content) {
+        listAll(
+                context,
+                topic,
+                elements,
+                content,
+                all -> send(
+                        context,
+                        new PagedList<>(
+                                format(context, elements),
+                                page -> matching(context, elements, content.apply(all.with(page))))));
+    }
+
+    /** Returns the elements that match the filter of a request. */
+    <T> Future<List<T>> matching(RoutingContext context, Elements<T> elements, Stream<T> content) {
+        JsonFields.Condition filter = filter(context, elements);
+        return filter == null ? Future.succeededFuture(content.toList()) : matching(elements, filter, () -> content);
+    }
+
+    private <T> Future<List<T>> matching(
+            Elements<T> elements, JsonFields.Condition filter, Supplier<Stream<T>> content) {
+        return catalog.run(deadline -> content.get()
+                .filter(element -> filter.test(elements.json().apply(element), deadline))
+                .toList());
+    }
+
+    void send(RoutingContext context, PagedList<?> list) {
+        ConsulResponse.jsonHead(context);
+        list.send(context, catalog);
     }
 
     /**
@@ -101,22 +171,12 @@ final class TableQueries {
         return !context.request().getParam("filter", "").isBlank();
     }
 
-    /**
-     * Selects elements of the table and passes them on.
-     *
-     * @param respond sends the response, whose headers are set
-     */
-    <S extends Lookup.Result, T> void query(
-            RoutingContext context,
-            Topic<S> topic,
-            Elements<T> elements,
-            Function<S, Stream<T>> content,
-            Consumer<Stream<T>> respond) {
-        JsonFields.Condition filter = filter(context, elements);
-        await(context, topic, list -> select(context, elements, filter, () -> content.apply(list), respond));
+    /** Refuses an invalid filter, before a query waits. */
+    static void checkFilter(RoutingContext context, Elements<?> elements) {
+        filter(context, elements);
     }
 
-    /** Selects elements that are not in the table and passes them on. */
+    /** Passes on the elements that match the filter of a request. */
     <T> void select(
             RoutingContext context, Elements<T> elements, Supplier<Stream<T>> content, Consumer<Stream<T>> respond) {
         select(context, elements, filter(context, elements), content, respond);
@@ -132,9 +192,7 @@ final class TableQueries {
             respond.accept(content.get());
             return;
         }
-        catalog.run(deadline -> content.get()
-                        .filter(element -> filter.test(elements.json().apply(element), deadline))
-                        .toList())
+        matching(elements, filter, content)
                 .onSuccess(found -> respond.accept(found.stream()))
                 .onFailure(context::fail);
     }

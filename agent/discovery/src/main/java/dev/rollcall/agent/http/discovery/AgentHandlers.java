@@ -5,9 +5,11 @@ import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.Parameters;
 import dev.rollcall.agent.http.Problem;
 import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.local.DrainCancelledException;
 import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.local.UnknownServiceException;
+import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
@@ -22,14 +24,16 @@ final class AgentHandlers {
     private static final Set<String> DRAIN_FIELDS = Set.of("service", "undo");
 
     private final LocalServices services;
+    private final EndpointTable table;
     private final AgentView agent;
     private final Catalog catalog;
     private final ListResponses responses;
 
     /** @param responses without a limit of its own */
-    AgentHandlers(LocalServices services, AgentView agent, Catalog catalog, ListResponses responses) {
+    AgentHandlers(Registry registry, AgentView agent, Catalog catalog, ListResponses responses) {
         this.responses = responses;
-        this.services = services;
+        this.services = registry.services();
+        this.table = registry.table();
         this.agent = agent;
         this.catalog = catalog;
     }
@@ -38,7 +42,11 @@ final class AgentHandlers {
         services.list()
                 .onSuccess(local -> {
                     ListBody<?> body = ResponseBodies.agent(
-                            agent, catalog.status(), services.checkProblems().current(), local);
+                            agent,
+                            table,
+                            catalog.status(),
+                            services.checkProblems().current(),
+                            local);
                     DiscoveryRoutes.jsonHead(context);
                     responses.send(context, body.parts("", ""));
                 })

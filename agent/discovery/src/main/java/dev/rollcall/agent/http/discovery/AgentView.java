@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.discovery;
 
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -8,4 +9,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param upstream returns the member that a client agent is connected to, as {@code host:port}; null if there is none
  */
-public record AgentView(String id, String role, Supplier<@Nullable String> upstream) {}
+public record AgentView(String id, String role, Supplier<@Nullable String> upstream, BooleanSupplier holdsStore) {
+    /** Creates the view of an agent without a store. */
+    public AgentView(String id, String role, Supplier<@Nullable String> upstream) {
+        this(id, role, upstream, () -> false);
+    }
+}

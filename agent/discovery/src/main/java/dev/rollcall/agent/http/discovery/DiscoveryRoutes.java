@@ -1,6 +1,8 @@
 package dev.rollcall.agent.http.discovery;
 
 import dev.rollcall.agent.catalog.Catalog;
+import dev.rollcall.agent.catalog.InstanceSearch;
+import dev.rollcall.agent.catalog.PagedList;
 import dev.rollcall.agent.catalog.QueryFailures;
 import dev.rollcall.agent.catalog.Selection;
 import dev.rollcall.agent.http.AllowedMethods;
@@ -21,7 +23,6 @@ import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
-import dev.rollcall.registry.table.Subscription;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import io.vertx.core.Future;
@@ -33,17 +34,19 @@ import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
+import java.util.Arrays;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Routes of the discovery API: {@code /v1/services} and {@code /v1/services/{name}} (JSON or event stream), {@code
- * /v1/services/{name}/confirm}, {@code /v1/instances}, {@code /v1/prometheus/targets}, {@code /v1/agent}, {@code
+ * /v1/services/{name}/confirm}, {@code /v1/instances}, {@code /v1/instances/search}, {@code /v1/prometheus/targets}, {@code /v1/agent}, {@code
  * /v1/agent/drain} and {@code /resolve}. Errors are returned as {@link Problem}. One object can serve the routers of several event loops; its limits apply to all of them together.
  */
 public final class DiscoveryRoutes {
@@ -98,7 +101,7 @@ public final class DiscoveryRoutes {
         this.losses = new LossConfirmationHandler(registry.table()::confirmLosses);
         this.catalog = catalog;
         this.dns = dns;
-        this.agent = new AgentHandlers(registry.services(), agent, catalog, lookups);
+        this.agent = new AgentHandlers(registry, agent, catalog, lookups);
         this.limits = limits;
         this.lists = new ListResponses(limits.lists());
     }
@@ -121,10 +124,11 @@ public final class DiscoveryRoutes {
 
     /** Mounts all routes. */
     public void mountOn(Router router) {
-        get(router, "/v1/services", this::services);
+        get(router, "/v1/services", ofAll(this::services));
         get(router, "/v1/services/:name", this::service);
-        get(router, "/v1/instances", this::instances);
-        get(router, "/v1/prometheus/targets", this::prometheusTargets);
+        get(router, "/v1/instances", ofAll(this::instances));
+        get(router, Catalog.SEARCH_PATH, this::search);
+        get(router, "/v1/prometheus/targets", ofAll(this::prometheusTargets));
         get(router, "/v1/agent", agent::show);
         get(router, "/resolve", this::resolve);
         post(router, "/v1/agent/drain", context -> withBody(context, body -> agent.drain(context, body)));
@@ -156,36 +160,76 @@ public final class DiscoveryRoutes {
         router.route(path).handler(AllowedMethods.refuse("GET, HEAD", Problem::send));
     }
 
+    private Handler<RoutingContext> ofAll(Handler<RoutingContext> handler) {
+        Handler<RoutingContext> anywhere = catalog.orVoter(handler);
+        return context -> {
+            filter(context);
+            anywhere.handle(context);
+        };
+    }
+
     private void services(RoutingContext context) {
-        if (isStream(context)) {
-            stream(
-                    context,
-                    listEvents,
-                    "services",
-                    () -> isIncomplete(catalog.all()),
-                    listener -> catalog.subscribe(() -> catalog.all().onSuccess(all -> listener.accept(all, false))));
-        } else {
+        if (!isStream(context)) {
             selectAll(
                     context,
-                    selection -> send(context, lookups, ResponseBodies.services(selection), selection.incomplete()));
+                    selection -> send(context, lookups, ResponseBodies.services(selection), selection.incomplete()),
+                    all -> ResponseBodies.pagedServices(all, "", "]}", page -> filtered(context, page)));
+        } else if (catalog.isLocal()) {
+            admitStream(context);
+            EventStream<Selection> stream =
+                    stream(context, listEvents, () -> catalog.isLocal() && isIncomplete(catalog.all()));
+            stream.open(
+                    "services",
+                    listener -> catalog.subscribe(() -> {
+                        if (catalog.isLocal()) {
+                            catalog.all().onSuccess(all -> listener.accept(all, false));
+                        } else {
+                            stream.reset();
+                        }
+                    }));
+        } else {
+            admitStream(context);
+            PagedEventStream.open(context, catalog, limits.heartbeatMs()).onComplete(end -> streams.decrementAndGet());
         }
     }
 
     private void instances(RoutingContext context) {
         selectAll(
                 context,
-                selection -> send(context, lists, ResponseBodies.instances(selection), selection.incomplete()));
+                selection -> send(context, lists, ResponseBodies.instances(selection), selection.incomplete()),
+                all -> new PagedList<>(
+                        ResponseBodies.instances(all).format("", ""),
+                        page -> filtered(context, page).map(some -> ResponseBodies.allOf(all.with(some)))));
     }
 
     private void prometheusTargets(RoutingContext context) {
         ListResponses.Format<Instance> format = new ListResponses.Format<>(
                 "[", instance -> PrometheusTargets.encode(instance).encode(), "]");
-        selectAll(context, selection -> {
-            Iterator<Instance> targets = ResponseBodies.allOf(selection).stream()
-                    .filter(instance -> instance.port() != 0)
-                    .iterator();
-            send(context, lists, format.parts(targets), selection.incomplete());
-        });
+        selectAll(
+                context,
+                selection ->
+                        send(context, lists, format.parts(targets(selection).iterator()), selection.incomplete()),
+                all -> new PagedList<>(
+                        format,
+                        page -> filtered(context, page)
+                                .map(some -> targets(all.with(some)).toList())));
+    }
+
+    private static Stream<Instance> targets(Selection selection) {
+        return ResponseBodies.allOf(selection).stream().filter(instance -> instance.port() != 0);
+    }
+
+    private void search(RoutingContext context) {
+        List<InstanceSearch> searches = Arrays.stream(InstanceSearch.By.values())
+                .flatMap(by -> context.request().params().getAll(by.parameter()).stream()
+                        .map(value -> new InstanceSearch(by, value)))
+                .toList();
+        if (searches.size() != 1 || context.request().params().size() != 1) {
+            throw new RejectedException(400, "give exactly one parameter: address, agent or tag");
+        }
+        catalog.search(searches.get(0))
+                .onSuccess(found -> send(context, lists, ResponseBodies.found(found), false))
+                .onFailure(context::fail);
     }
 
     private void send(RoutingContext context, ListResponses responses, ListBody<?> body, boolean incomplete) {
@@ -200,20 +244,38 @@ public final class DiscoveryRoutes {
         }
     }
 
-    private void selectAll(RoutingContext context, Handler<Selection> respond) {
+    /** @param paged returns the list of an agent that does not hold all services */
+    private void selectAll(
+            RoutingContext context, Handler<Selection> respond, Function<Selection, PagedList<?>> paged) {
         catalog.all()
-                .compose(all -> filtered(context, all, catalog::query))
-                .onSuccess(respond)
+                .compose(all -> all.paged() ? Future.succeededFuture(all) : filtered(context, all, catalog::query))
+                .onSuccess(selection -> {
+                    if (selection.paged()) {
+                        jsonHead(context).putHeader("Age", "0");
+                        paged.apply(selection).send(context, catalog);
+                    } else {
+                        respond.handle(selection);
+                    }
+                })
                 .onFailure(context::fail);
+    }
+
+    private Future<List<ServiceView>> filtered(RoutingContext context, List<ServiceView> page) {
+        return filtered(context, page, filter -> catalog.query(page, filter));
     }
 
     /** Returns the data that matches the filter of the request, or all data if there is no filter. */
     private <T> Future<T> filtered(RoutingContext context, T all, Function<String, Future<T>> query) {
+        String filter = filter(context);
+        return filter.isBlank() ? Future.succeededFuture(all) : query.apply(filter);
+    }
+
+    private String filter(RoutingContext context) {
         String filter = context.request().getParam("filter", "");
-        if (!filter.isBlank() && !catalog.isEnabled()) {
+        if (!filter.isBlank() && !catalog.isEnabled() && !isStream(context)) {
             throw new RejectedException(501, "filtered queries are disabled on this agent (--catalog=off)");
         }
-        return filter.isBlank() ? Future.succeededFuture(all) : query.apply(filter);
+        return filter;
     }
 
     private static boolean isIncomplete(Future<? extends Lookup.Result> list) {
@@ -230,12 +292,9 @@ public final class DiscoveryRoutes {
         }
         boolean all = Parameters.exactFlag(context, "all");
         if (isStream(context)) {
-            stream(
-                    context,
-                    all ? instanceEvents : endpointEvents,
-                    name,
-                    () -> isIncomplete(lookup.find(name)),
-                    listener -> lookup.subscribe(name, listener::accept));
+            admitStream(context);
+            stream(context, all ? instanceEvents : endpointEvents, () -> isIncomplete(lookup.find(name)))
+                    .open(name, listener -> lookup.subscribe(name, listener::accept));
         } else {
             lookUp(context, name, all);
         }
@@ -259,12 +318,7 @@ public final class DiscoveryRoutes {
                 && context.request().method().equals(HttpMethod.GET);
     }
 
-    private <T> void stream(
-            RoutingContext context,
-            EventEncoder<T> encoder,
-            String title,
-            BooleanSupplier incomplete,
-            Function<BiConsumer<T, Boolean>, Subscription> subscribe) {
+    private void admitStream(RoutingContext context) {
         if (context.request().getParam("filter") != null) {
             throw new RejectedException(400, "event streams do not support filters");
         }
@@ -273,8 +327,10 @@ public final class DiscoveryRoutes {
             throw new RejectedException(
                     503, "too many event streams (limit " + limits.streams() + "): use another agent");
         }
-        new EventStream<>(context, lookup, incomplete, encoder, limits.heartbeatMs(), streams::decrementAndGet)
-                .open(title, subscribe);
+    }
+
+    private <T> EventStream<T> stream(RoutingContext context, EventEncoder<T> encoder, BooleanSupplier incomplete) {
+        return new EventStream<>(context, lookup, incomplete, encoder, limits.heartbeatMs(), streams::decrementAndGet);
     }
 
     private void resolve(RoutingContext context) {

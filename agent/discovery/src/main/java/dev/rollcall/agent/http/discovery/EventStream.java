@@ -109,8 +109,7 @@ final class EventStream<T> {
         Iterator<Buffer> parts = rest == null ? nextEvent() : rest.get();
         writing = false;
         if (parts == null) {
-            response.reset();
-            end();
+            reset();
         } else if (parts.hasNext()) {
             Buffer part = parts.next();
             rest = parts.hasNext() ? new SoftReference<>(parts) : null;
@@ -164,6 +163,13 @@ final class EventStream<T> {
         } else if (!writing) {
             write(HEARTBEAT);
         } else if (++stalledHeartbeats >= MAX_STALLED_HEARTBEATS) {
+            reset();
+        }
+    }
+
+    /** Disconnects the client, which opens the stream again. */
+    void reset() {
+        if (!ended) {
             response.reset();
             end();
         }

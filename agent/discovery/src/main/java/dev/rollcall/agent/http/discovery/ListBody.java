@@ -32,11 +32,15 @@ record ListBody<T>(JsonObject before, String field, List<T> elements, Function<T
 
     /** Returns the parts of the object between two texts. */
     Iterator<Buffer> parts(String prefix, String suffix) {
+        return format(prefix, suffix).parts(elements.iterator());
+    }
+
+    /** Returns the format of the object between two texts, for any elements. */
+    ListResponses.Format<T> format(String prefix, String suffix) {
         String head = before.encode();
         return new ListResponses.Format<T>(
-                        prefix + head.substring(0, head.length() - 1) + ",\"" + field + "\":[",
-                        element -> json.apply(element).encode(),
-                        (after.isEmpty() ? "]}" : "]," + after.encode().substring(1)) + suffix)
-                .parts(elements.iterator());
+                prefix + head.substring(0, head.length() - 1) + ",\"" + field + "\":[",
+                element -> json.apply(element).encode(),
+                (after.isEmpty() ? "]}" : "]," + after.encode().substring(1)) + suffix);
     }
 }

@@ -1,7 +1,10 @@
 package dev.rollcall.agent.http.discovery;
 
 import dev.rollcall.agent.catalog.CatalogStatus;
+import dev.rollcall.agent.catalog.PagedList;
+import dev.rollcall.agent.catalog.RegistryCapacity;
 import dev.rollcall.agent.catalog.Selection;
+import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.registry.check.CheckView;
 import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.local.LocalService;
@@ -9,7 +12,10 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.registry.table.TableSnapshot;
+import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -17,6 +23,7 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +35,38 @@ final class ResponseBodies {
     static ListBody<ServiceView> services(Selection selection) {
         return new ListBody<>(
                 JsonObject.of("index", selection.index()), "services", selection.services(), ResponseBodies::summary);
+    }
+
+    /**
+     * Returns the list of {@link #services} for an agent that reads them from the store.
+     *
+     * @param end text after the last service
+     * @param select returns the instances of a page that count
+     */
+    static PagedList<JsonObject> pagedServices(
+            Selection all, String prefix, String end, Function<List<ServiceView>, Future<List<ServiceView>>> select) {
+        return new PagedList<>(
+                new ListResponses.Format<>(services(all).format(prefix, "").begin(), JsonObject::encode, end),
+                page -> select.apply(page)
+                        .map(some -> some.stream().map(ResponseBodies::summary).toList()),
+                (last, next) -> last.getString("name").equals(next.getString("name")) ? sum(last, next) : null);
+    }
+
+    /** Adds the counts of the second summary to those of the first. The index is the same on all pages. */
+    private static JsonObject sum(JsonObject first, JsonObject second) {
+        second.forEach(field -> {
+            if (field.getValue() instanceof Integer count) {
+                first.put(field.getKey(), first.getInteger(field.getKey(), 0) + count);
+            } else if (field.getValue() instanceof JsonObject counts) {
+                sum(first.getJsonObject(field.getKey()), counts);
+            }
+        });
+        return first;
+    }
+
+    /** Returns the complete records of the result of a search. */
+    static ListBody<Instance> found(List<Instance> instances) {
+        return new ListBody<>(JsonObject.of("count", instances.size()), "instances", instances, InstanceRecord::encode);
     }
 
     private static JsonObject summary(ServiceView view) {
@@ -120,6 +159,7 @@ final class ResponseBodies {
     /** @param checkProblem why the agent cannot run health checks; null if it can */
     static ListBody<LocalService> agent(
             AgentView agent,
+            EndpointTable table,
             CatalogStatus catalog,
             ProbeProblems.@Nullable Current checkProblem,
             List<LocalService> services) {
@@ -135,6 +175,19 @@ final class ResponseBodies {
                                 .put("instances", catalog.instances())
                                 .put("bytes", catalog.bytes())
                                 .put("problem", catalog.problem()));
+        TableSnapshot snapshot = table.snapshot();
+        head.put(
+                "table",
+                new JsonObject()
+                        .put("holds", snapshot.holdsAll() ? "all" : "used")
+                        .put("services", snapshot.heldServices())
+                        .put("bytes", table.heapBytes())
+                        .put("limitBytes", table.maxBytes()));
+        if (agent.holdsStore().getAsBoolean()) {
+            head.put(
+                    "capacity",
+                    JsonObject.of("instances", table.ordinaryInstances(), "limit", RegistryCapacity.of(table)));
+        }
         return new ListBody<>(head, "services", services, ResponseBodies::localService);
     }
 

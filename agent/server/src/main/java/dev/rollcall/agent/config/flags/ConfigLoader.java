@@ -14,7 +14,9 @@ import dev.rollcall.agent.grpc.KeepaliveTimes;
 import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.agent.member.api.MemberConfig.AutoCompaction;
 import dev.rollcall.agent.net.HostAddress;
+import dev.rollcall.net.text.HostNames;
 import dev.rollcall.net.text.TextFile;
+import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.ServiceDefinition;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -98,6 +100,9 @@ public final class ConfigLoader {
                 TlsFlags.read(settings, name, role, ClusterFlags.isFirstStart(dataDir), listeners, cluster, warnings);
         List<ServiceDefinition> services = ServiceFlags.read(settings, defaultAddress(advertise), warnings);
         warnOfDetectedAddress(role, advertise, cluster, services);
+        if (role == ConfiguredRole.VOTER && settings.bool(Flag.HOLD_USED_ONLY, false)) {
+            warnings.add("--hold-used-only has no effect: a voter holds all services");
+        }
         if (!http.isEmpty() && !listen.isEmpty()) {
             warnings.add(
                     "--listen-client-urls serve gRPC only because of --listen-client-http-urls: send lookups and probes"
@@ -154,7 +159,19 @@ public final class ConfigLoader {
                 settings.value(Flag.DATACENTER, "dc1", ConfigLoader::datacenter),
                 settings.bool(Flag.PROTECTION, true),
                 settings.bool(Flag.ENABLE_SCRIPT_CHECKS, false),
-                DnsFlags.read(settings));
+                DnsFlags.read(settings),
+                settings.value(Flag.HOLD_SERVICES, Set.of(), ConfigLoader::serviceNames),
+                settings.bool(Flag.HOLD_USED_ONLY, false));
+    }
+
+    private static Set<String> serviceNames(String text) throws ConfigException {
+        List<String> names = Values.list(text);
+        for (String name : names) {
+            if (!DnsLabel.isLegal(name)) {
+                throw new ConfigException(HostNames.noLabel("service name", name));
+            }
+        }
+        return Set.copyOf(names);
     }
 
     /** Consul clients use the name in DNS names, so the same characters are valid. */

@@ -59,7 +59,7 @@ public enum Flag {
             Section.AGENT,
             "DIR",
             "<name>.rollcall",
-            "Data directory. A client agent creates it only when it has the state of services to save."),
+            "Data directory. A client agent creates it only when it has services or their names to save."),
     HOST_WHITELIST(
             Section.AGENT,
             "HOST,..",
@@ -85,6 +85,19 @@ public enum Flag {
             "on",
             "Allow filtered queries (?filter=). The first one builds an index in memory.",
             Trait.OURS),
+    HOLD_SERVICES(
+            Section.AGENT,
+            "NAME,..",
+            "",
+            "Services that a client agent holds in memory even if it holds only those in use.",
+            Trait.OURS),
+    HOLD_USED_ONLY(
+            Section.AGENT,
+            "true|false",
+            "false",
+            "Let a client agent hold only the services in use, also while the whole registry fits into its memory.",
+            Trait.OURS,
+            Trait.SWITCH),
     DATACENTER(
             Section.AGENT,
             "NAME",

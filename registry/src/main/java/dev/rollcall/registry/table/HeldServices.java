@@ -1,0 +1,352 @@
+package dev.rollcall.registry.table;
+
+import dev.rollcall.net.store.KeyMirror;
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.mirror.StoreSource;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValue.Change;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The single services of a table, each with a {@link TableFeed}. It drops those that are not used, and probes the store once
+ * for all. The table is as current as its oldest service. Confined to its loop, except as a {@link Currency}.
+ */
+final class HeldServices implements Currency {
+    /** Limit of the services; pinned ones and those with subscribers are held beyond it. */
+    static final int MAX_SERVICES = 1_000;
+
+    static final long UNUSED_MS = 300_000;
+    static final long PROBE_INTERVAL_MS = 5_000;
+    /** Memory of a feed with its watch; estimated from its objects. */
+    private static final int FEED_BYTES = 2_500;
+    /** No service has this name. Its feed shows the state of the store while no other is held. */
+    static final String NONE = "";
+
+    private final Table table;
+    private final EventLoopExecutor loop;
+    private final TableModel model;
+    private final ServiceUses uses;
+    private final Predicate<String> isNeeded;
+    private final Runnable namesChanged;
+    /** The next one to be audited comes first. */
+    private final Map<String, Held> services = new LinkedHashMap<>();
+
+    private volatile Currency currency;
+    private @Nullable Held audited;
+    private long timer = -1;
+    private boolean refreshing;
+    private boolean wasOutdated;
+    private boolean announced;
+    private long generation;
+    private boolean closed;
+
+    /** What the feeds of a table share. */
+    record Table(EventLoopExecutor loop, KeyValue store, TableModel model, Events events) {}
+
+    /** Receives what has happened to a table. */
+    interface Events {
+        /** See {@link EndpointListener#changed}. */
+        void changed(Set<String> services, boolean reset);
+
+        /** The first list has arrived, or the store is back. */
+        void loaded();
+
+        /** An operator has confirmed that the lost instances of a service are gone. */
+        void lossesConfirmed(String service);
+    }
+
+    /** @param isNeeded whether a service is held without lookups */
+    HeldServices(Table table, Currency earlier, ServiceUses uses, Predicate<String> isNeeded, Runnable namesChanged) {
+        this.table = table;
+        this.loop = table.loop();
+        this.model = table.model();
+        this.uses = uses;
+        this.isNeeded = isNeeded;
+        this.namesChanged = namesChanged;
+        this.generation = model.snapshot().version().generation();
+        this.currency = new Fixed(earlier.isConfirmed(), earlier.currentNanos(), earlier.failure());
+    }
+
+    /** Follows these services until they are unused, also if the store has no quorum. */
+    void start(Set<String> names) {
+        follow(NONE, true);
+        names.forEach(name -> follow(name, true));
+        // Agents that start together probe at different times.
+        timer = loop.after(1 + loop.random().nextLong(PROBE_INTERVAL_MS), this::tick);
+    }
+
+    /**
+     * Completes when a service is in memory.
+     *
+     * @param lasting whether to try until the store responds. Otherwise the first failure ends it
+     */
+    Future<Void> follow(String name, boolean lasting) {
+        Held held = services.get(name);
+        if (held == null) {
+            uses.advance(nowMs());
+            uses.touch(name);
+            held = new Held(name, lasting);
+            services.put(name, held);
+            held.feed.start(lasting);
+        }
+        Throwable failure = held.feed.failure();
+        return failure == null || model.snapshot().holds(name)
+                ? held.loaded.future()
+                : Future.failedFuture(new Lookup.NotLoadedException("the service " + name, failure));
+    }
+
+    boolean follows(String name) {
+        return services.containsKey(name);
+    }
+
+    /** Whether a lookup of a service will show a change at this revision. */
+    boolean hasReached(String name, long revision) {
+        Held held = services.get(name);
+        return held == null || held.feed.revision() >= revision;
+    }
+
+    /** Returns the services that are worth holding after a restart. */
+    Set<String> names() {
+        Set<String> names = new HashSet<>(services.keySet());
+        names.removeIf(name -> name.equals(NONE) || (isEmpty(name) && !isNeeded.test(name)));
+        return names;
+    }
+
+    private boolean isEmpty(String name) {
+        TableSnapshot snapshot = model.snapshot();
+        return snapshot.holds(name) && snapshot.view(name).instances().isEmpty();
+    }
+
+    /** Lists the services again of which records were left out. */
+    void relistIncomplete() {
+        services.values().stream()
+                .filter(held -> model.snapshot().isIncomplete(held.name))
+                .forEach(held -> held.feed.relist());
+    }
+
+    /** Stops following. The model keeps the services. */
+    void close() {
+        closed = true;
+        loop.cancel(timer);
+        List<Held> all = List.copyOf(services.values());
+        services.clear();
+        all.forEach(held -> held.close("the table is closed"));
+    }
+
+    @Override
+    public boolean isConfirmed() {
+        return currency.isConfirmed();
+    }
+
+    @Override
+    public long currentNanos() {
+        return currency.currentNanos();
+    }
+
+    @Override
+    public @Nullable Throwable failure() {
+        return currency.failure();
+    }
+
+    private void tick() {
+        timer = loop.after(PROBE_INTERVAL_MS, this::tick);
+        long nowMs = nowMs();
+        uses.advance(nowMs);
+        // A service that is dropped during an outage could not be loaded again.
+        boolean outdated = isOutdated(loop.nanoTime());
+        wasOutdated |= outdated;
+        for (Held held : List.copyOf(services.values())) {
+            if (outdated || !held.isDroppable()) {
+                uses.touch(held.name);
+            } else if (uses.lastMs(held.name) < nowMs - UNUSED_MS) {
+                drop(held, "it is not used");
+            }
+        }
+        for (Held held : services.values()) {
+            if ((!held.name.equals(NONE) || services.size() == 1 || outdated) && held.feed.audit()) {
+                audited = held;
+                services.remove(held.name);
+                services.put(held.name, held);
+                return;
+            }
+        }
+    }
+
+    private void drop(Held held, String reason) {
+        services.remove(held.name);
+        uses.forget(held.name);
+        model.drop(held.name);
+        held.close(reason);
+        namesChanged.run();
+        refreshSoon();
+    }
+
+    /** Drops services without instances first, then the least recently used ones. */
+    private void makeRoom(Held except) {
+        while (services.size() > MAX_SERVICES + 1
+                || model.isNearLimit(model.bytes() + (long) services.size() * FEED_BYTES)) {
+            Optional<Held> unused = services.values().stream()
+                    .filter(held -> held != except
+                            && held.isDroppable()
+                            && held.loaded.future().succeeded())
+                    .min(Comparator.comparing((Held held) -> !held.empty)
+                            .thenComparing(held -> uses.lastMs(held.name)));
+            if (unused.isEmpty()) {
+                return;
+            }
+            drop(unused.get(), "there is no room");
+        }
+    }
+
+    private void refreshSoon() {
+        if (!refreshing) {
+            refreshing = true;
+            loop.run(this::refresh);
+        }
+    }
+
+    private void refresh() {
+        refreshing = false;
+        if (closed) {
+            return;
+        }
+        boolean confirmed = true;
+        boolean loaded = model.snapshot().holds(NONE);
+        long oldestNanos = loop.nanoTime();
+        Throwable failure = null;
+        for (Held held : services.values()) {
+            if (!held.name.equals(NONE) && !model.snapshot().holds(held.name)) {
+                loaded &= !held.lasting || held.feed.failure() != null;
+            } else {
+                confirmed &= held.feed.isConfirmed();
+                oldestNanos += Math.min(0, held.feed.currentNanos() - oldestNanos);
+                failure = failure == null ? held.feed.failure() : failure;
+            }
+        }
+        currency = new Fixed(confirmed, oldestNanos, failure);
+        boolean outdated = isOutdated(loop.nanoTime());
+        boolean back = wasOutdated && !outdated;
+        wasOutdated = outdated;
+        if (loaded && (back || !announced)) {
+            announced = true;
+            table.events().loaded();
+        }
+    }
+
+    private long nowMs() {
+        return loop.nanoTime() / 1_000_000;
+    }
+
+    private final class Held implements TableFeed.Sink {
+        private final String name;
+        private final boolean lasting;
+        private final TableFeed feed;
+        private final Promise<Void> loaded = Promise.promise();
+        private boolean empty;
+        /** Follows the key of {@link LossConfirmation}, which is outside the range of the service, while it has suspects. */
+        private @Nullable KeyMirror<Change> confirmation;
+
+        Held(String name, boolean lasting) {
+            this.name = name;
+            this.lasting = lasting;
+            boolean known = name.equals(NONE) || model.snapshot().holds(name);
+            Currency earlier = known ? currency : new Fixed(false, loop.nanoTime(), null);
+            this.feed = new TableFeed(loop, table.store(), model, name, earlier, this);
+        }
+
+        boolean isDroppable() {
+            return !name.equals(NONE) && !isNeeded.test(name);
+        }
+
+        @Override
+        public void replaced(Set<String> changed, boolean notifyAll) {
+            if (generation != model.snapshot().version().generation()) {
+                generation = model.snapshot().version().generation();
+                services.values().stream().filter(other -> other != this).forEach(other -> other.feed.start(false));
+            }
+            namesChanged.run();
+            refreshSoon();
+            updated(changed, true);
+            loaded.tryComplete();
+        }
+
+        @Override
+        public void changed(long revision, List<Change> changes) {
+            updated(model.apply(revision, changes), false);
+        }
+
+        private void updated(Set<String> changed, boolean reset) {
+            ServiceView view = model.snapshot().view(name);
+            if (empty != view.instances().isEmpty()) {
+                empty = !empty;
+                namesChanged.run();
+            }
+            if (view.isProtected() && confirmation == null) {
+                awaitConfirmation(feed.revision());
+            }
+            makeRoom(this);
+            table.events().changed(changed, reset);
+        }
+
+        private void awaitConfirmation(long lostAt) {
+            KeyMirror.Listener<Change> listener = (revision, keys) -> {
+                if (keys.stream().anyMatch(key -> !key.deleted() && key.pair().modRevision() > lostAt)) {
+                    endConfirmation();
+                    table.events().lossesConfirmed(name);
+                }
+            };
+            StoreSource key = StoreSource.ofKeys(table.store(), List.of(InstanceRecord.INSTANCES + name));
+            confirmation = KeyMirror.ofAuditedKeys(loop, key, listener, listener::changed);
+            confirmation.start();
+        }
+
+        private void endConfirmation() {
+            if (confirmation != null) {
+                confirmation.close();
+                confirmation = null;
+            }
+        }
+
+        @Override
+        public void confirmed() {
+            if (audited == this) {
+                audited = null;
+                List.copyOf(services.values()).forEach(held -> held.extend(feed.currentNanos()));
+            }
+            refreshSoon();
+        }
+
+        private void extend(long askedNanos) {
+            feed.extend(askedNanos);
+            if (!model.snapshot().view(name).isProtected()) {
+                endConfirmation();
+            }
+        }
+
+        @Override
+        public void failed(Throwable cause) {
+            if (lasting || loaded.future().isComplete()) {
+                refreshSoon();
+            } else {
+                drop(this, String.valueOf(cause.getMessage()));
+            }
+        }
+
+        void close(String reason) {
+            feed.close();
+            endConfirmation();
+            loaded.tryFail(new Lookup.NotLoadedException("the service " + name, reason));
+        }
+    }
+}

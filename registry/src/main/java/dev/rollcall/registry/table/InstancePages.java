@@ -1,0 +1,80 @@
+package dev.rollcall.registry.table;
+
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValue.Pair;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.apiguardian.api.API;
+
+/**
+ * Reads all instances from the store page by page, at one revision and in the order of their keys. A service can continue on the
+ * next page. The store knows no suspects. For one caller at a time, on any event loop.
+ */
+@API(status = API.Status.INTERNAL)
+public final class InstancePages {
+    private static final int PAGE_KEYS = 1_000;
+    private static final long CALL_TIMEOUT_MS = 10_000;
+
+    private final EventLoopExecutor loop;
+    private final KeyValue store;
+    private final Predicate<String> candidates;
+    private String from = InstanceRecord.INSTANCES;
+    private long revision;
+    private boolean more = true;
+
+    InstancePages(EventLoopExecutor loop, KeyValue store, Predicate<String> candidates) {
+        this.loop = loop;
+        this.store = store;
+        this.candidates = candidates;
+    }
+
+    /** Returns the range of the instance records from a key on. */
+    static KeyValue.Range range(String from, int limit, boolean keysOnly, long revision) {
+        String prefix = InstanceRecord.INSTANCES;
+        return new KeyValue.Range(
+                from, prefix.substring(0, prefix.length() - 1) + "0", limit, keysOnly, revision, false);
+    }
+
+    public boolean hasNext() {
+        return more;
+    }
+
+    /** Fails with {@link Lookup.NotLoadedException}. */
+    public Future<List<ServiceView>> next() {
+        return loop.withTimeout(CALL_TIMEOUT_MS, store.range(range(from, PAGE_KEYS, false, revision)))
+                .recover(cause -> Future.failedFuture(new Lookup.NotLoadedException("the services", cause)))
+                .map(page -> {
+                    List<Pair> pairs = page.pairs();
+                    revision = revision == 0 ? page.revision() : revision;
+                    more = page.more() && !pairs.isEmpty();
+                    from = more ? pairs.get(pairs.size() - 1).key() + "\0" : from;
+                    return views(pairs);
+                });
+    }
+
+    private List<ServiceView> views(List<Pair> pairs) {
+        Map<String, List<Instance>> services = new LinkedHashMap<>();
+        for (Pair pair : pairs) {
+            try {
+                if (candidates.test(pair.value())) {
+                    Instance instance = InstanceRecord.decode(pair.key(), pair.value());
+                    services.computeIfAbsent(instance.service(), name -> new ArrayList<>())
+                            .add(instance);
+                }
+            } catch (InvalidServiceException invalid) {
+                // The agents that hold its service report it.
+            }
+        }
+        return services.entrySet().stream()
+                .map(service -> ServiceView.of(service.getKey(), revision, service.getValue()))
+                .toList();
+    }
+}

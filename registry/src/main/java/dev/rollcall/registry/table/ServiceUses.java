@@ -1,0 +1,49 @@
+package dev.rollcall.registry.table;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** When the services of a table were last looked up. Its clock is advanced in steps, so that a lookup seldom writes. */
+final class ServiceUses {
+    private static final int MAX_SERVICES = 10_000;
+
+    private final Map<String, Long> lastUse = new ConcurrentHashMap<>();
+    private volatile long nowMs = Long.MIN_VALUE;
+
+    /** Thread-safe. */
+    void touch(String service) {
+        Long last = lastUse.get(service);
+        long now = nowMs;
+        if (last == null ? lastUse.size() < MAX_SERVICES : last != now) {
+            lastUse.put(service, now);
+        }
+    }
+
+    /** Later uses count as more recent than all before. */
+    void advance(long timeMs) {
+        nowMs = Math.max(nowMs + 1, timeMs);
+    }
+
+    void forgetBefore(long timeMs) {
+        lastUse.values().removeIf(last -> last < timeMs);
+    }
+
+    void forget(String service) {
+        lastUse.remove(service);
+    }
+
+    /** Returns {@link Long#MIN_VALUE} for a service without a known use. */
+    long lastMs(String service) {
+        return lastUse.getOrDefault(service, Long.MIN_VALUE);
+    }
+
+    List<String> mostRecent(int count) {
+        return lastUse.entrySet().stream()
+                .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
+                .limit(count)
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+}

@@ -1,0 +1,399 @@
+package dev.rollcall.registry.table;
+
+import dev.rollcall.net.Backoff;
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.model.DnsLabel;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValue.Change;
+import dev.rollcall.registry.port.KeyValueException;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides what a table follows: all services with one {@link TableFeed}, or the {@link HeldServices} that are used. It changes
+ * to the latter when a record does not fit, and back when the store has fewer. Confined to its loop.
+ */
+final class TableScope {
+    private static final Logger LOG = LoggerFactory.getLogger(TableScope.class);
+    /** No valid instance takes less, so that a count can show that a list is useless. */
+    private static final int MIN_INSTANCE_BYTES = 400;
+
+    private static final long CALL_TIMEOUT_MS = 10_000;
+    private static final long REVIEW_MS = 5_000;
+    /** The store visits each key for a count, so that large registries are counted less often. */
+    private static final long COUNT_MS_PER_KEY = 2;
+
+    private static final long MIN_COUNT_INTERVAL_MS = 10_000;
+    private static final long MAX_LIST_INTERVAL_MS = 3_600_000;
+    /** Within the 5 s that resolvers wait. */
+    private static final long FIRST_LOOKUP_MS = 4_000;
+
+    private static final long FIRST_LOOKUP_IN_OUTAGE_MS = 1_000;
+    /** Each change of the registry can make a subscriber read all of it. */
+    private static final long ALL_CHANGED_MS = 1_000;
+
+    private static final long NOT_COUNTED = -1;
+
+    private final HeldServices.Table table;
+    private final EventLoopExecutor loop;
+    private final TableModel model;
+    private final UpdateNotifier topics;
+    private final @Nullable OnDemand options;
+    private final ServiceUses uses = new ServiceUses();
+    private final SavedNames saved;
+    /** Topics whose service is being loaded. */
+    private final Set<String> loading = new HashSet<>();
+
+    private final Backoff countRetries;
+    private volatile Currency currency;
+    private @Nullable TableFeed all;
+    private @Nullable Part part;
+    /** Completes when the list of all services has arrived or is given up. */
+    private Promise<Void> listed = Promise.promise();
+
+    private volatile long keys = NOT_COUNTED;
+    /** Number of keys that did not fit. */
+    private long tooManyKeys = Long.MAX_VALUE;
+
+    private long nextCountMs;
+    private long nextListMs;
+    private long listIntervalMs = MIN_COUNT_INTERVAL_MS;
+    private boolean allChanged;
+    private boolean closed;
+
+    private record Part(HeldServices held, FirstLookups lookups) {}
+
+    /**
+     * Reads the saved names, which blocks.
+     *
+     * @param options null for a table that always follows all services
+     */
+    TableScope(HeldServices.Table table, UpdateNotifier topics, @Nullable OnDemand options) {
+        this.table = table;
+        this.loop = table.loop();
+        this.model = table.model();
+        this.topics = topics;
+        this.options = options;
+        this.saved = new SavedNames(loop, options == null ? null : options.savedNames());
+        this.countRetries = new Backoff(50, 3_000, loop.random());
+        this.currency = new Currency.Fixed(false, loop.nanoTime(), null);
+        this.nextCountMs = nowMs();
+        this.nextListMs = nowMs() - 2 * MAX_LIST_INTERVAL_MS;
+        uses.advance(nowMs());
+    }
+
+    /** Thread-safe. */
+    Currency currency() {
+        return currency;
+    }
+
+    /** Whether the store had instances when they were last counted. Thread-safe. */
+    boolean hasCountedInstances() {
+        return keys > 0;
+    }
+
+    /** Whether the table may hold single services. Thread-safe. */
+    boolean isOnDemand() {
+        return options != null && options.allowed().getAsBoolean();
+    }
+
+    /** Notes a lookup of a service in memory. Thread-safe. */
+    void touch(String service) {
+        if (options != null) {
+            uses.touch(service);
+        }
+    }
+
+    void start() {
+        if (options == null || !isOnDemand()) {
+            followAll();
+        } else if (options.always()) {
+            followUsed();
+        } else {
+            countFirst();
+        }
+        if (options != null) {
+            review();
+        }
+    }
+
+    private void countFirst() {
+        count().onComplete(counted -> {
+            if (closed) {
+                return;
+            }
+            if (counted.failed() && !(counted.cause() instanceof KeyValueException e && e.isUnimplemented())) {
+                currency = new Currency.Fixed(false, currency.currentNanos(), counted.cause());
+                loop.after(countRetries.nextDelayMs(), this::countFirst);
+            } else if (mayFit() || !isOnDemand()) {
+                followAll();
+            } else {
+                logPart();
+                followUsed();
+            }
+        });
+    }
+
+    /** Needs no quorum. */
+    private Future<Long> count() {
+        KeyValue.Range range = InstancePages.range(InstanceRecord.INSTANCES, 1, true, 0);
+        nextCountMs = nowMs() + CALL_TIMEOUT_MS;
+        return loop.withTimeout(
+                        CALL_TIMEOUT_MS,
+                        table.store().sample(new KeyValue.Range(range.from(), range.to(), 1, true, 0, true), 0))
+                .map(sample -> {
+                    keys = sample.keys();
+                    nextCountMs = nowMs() + Math.max(MIN_COUNT_INTERVAL_MS, sample.keys() * COUNT_MS_PER_KEY);
+                    return sample.keys();
+                });
+    }
+
+    private boolean mayFit() {
+        return keys * MIN_INSTANCE_BYTES <= model.maxBytes() && keys < tooManyKeys;
+    }
+
+    private void review() {
+        if (closed) {
+            return;
+        }
+        loop.after(REVIEW_MS, this::review);
+        Part current = part;
+        if (current == null) {
+            uses.advance(nowMs());
+            uses.forgetBefore(nowMs() - HeldServices.UNUSED_MS);
+            return;
+        }
+        if (!isOnDemand()) {
+            followAll();
+            return;
+        }
+        current.lookups().closeUnusedWatch();
+        topics.names().stream().forEach(this::subscribed);
+        if (topics.hasSubscribers(UpdateNotifier.ALL)) {
+            subscribed(UpdateNotifier.ALL);
+        }
+        if (options != null && !options.always() && nowMs() >= nextCountMs) {
+            count().onSuccess(counted -> {
+                boolean due = nowMs() >= nextListMs || counted < tooManyKeys - tooManyKeys / 8;
+                if (current.equals(part) && mayFit() && due && isCalm(current)) {
+                    followAll();
+                }
+            });
+        }
+    }
+
+    /** The held services are not followed while all are listed. */
+    private boolean isCalm(Part current) {
+        return current.lookups().isIdle() && !currency.isOutdated(loop.nanoTime());
+    }
+
+    private void followAll() {
+        boolean again = part != null;
+        closeFeeds();
+        listed = Promise.promise();
+        TableFeed feed = new TableFeed(loop, table.store(), model, null, currency, new TableFeed.Sink() {
+            @Override
+            public void replaced(Set<String> changed, boolean notifyAll) {
+                if (listed.tryComplete()) {
+                    saved.save(Set::of);
+                    if (again) {
+                        LOG.info("endpoint table: holding all services again");
+                    }
+                }
+                if (notifyAll) {
+                    table.events().loaded();
+                }
+                table.events().changed(notifyAll ? Set.of() : changed, !notifyAll);
+            }
+
+            @Override
+            public void changed(long revision, List<Change> changes) {
+                Set<String> changed = model.apply(revision, changes);
+                if (model.snapshot().isIncomplete() && isOnDemand()) {
+                    tooLarge(true);
+                }
+                table.events().changed(changed, false);
+            }
+
+            @Override
+            public void overflowed(TableModel.Load load) {
+                if (isOnDemand()) {
+                    tooLarge(load.isFull());
+                }
+            }
+        });
+        all = feed;
+        currency = feed;
+        feed.start(true);
+    }
+
+    /** @param full false if there was no room only beside the earlier content, or for a large record */
+    private void tooLarge(boolean full) {
+        if (model.snapshot().holdsAll()) {
+            logPart();
+        }
+        listIntervalMs = nowMs() - nextListMs > MAX_LIST_INTERVAL_MS
+                ? MIN_COUNT_INTERVAL_MS
+                : Math.min(2 * listIntervalMs, MAX_LIST_INTERVAL_MS);
+        nextListMs = nowMs() + listIntervalMs;
+        boolean once = !full && listIntervalMs == MIN_COUNT_INTERVAL_MS;
+        followUsed();
+        count().onSuccess(counted -> tooManyKeys = once ? counted + 1 : counted);
+    }
+
+    private void logPart() {
+        LOG.info(
+                "endpoint table: the registry does not fit into {} bytes, holding only the services that are used",
+                model.maxBytes());
+    }
+
+    private void followUsed() {
+        Set<String> names = new HashSet<>(uses.mostRecent(HeldServices.MAX_SERVICES));
+        names.addAll(topics.names());
+        names.addAll(options == null ? Set.of() : options.pinned());
+        names.addAll(model.snapshot().revision() == 0 ? saved.names() : Set.of());
+        names.removeIf(name -> !DnsLabel.isLegal(name));
+        closeFeeds();
+        model.keepOnly(names);
+        HeldServices held = new HeldServices(table, currency, uses, this::isNeeded, this::saveNames);
+        part = new Part(held, new FirstLookups(table, held, this::registryChanged));
+        currency = held;
+        held.start(names);
+        listed.tryComplete();
+        if (currency.isConfirmed()) {
+            topics.changedAny();
+        }
+    }
+
+    private boolean isNeeded(String service) {
+        return topics.hasSubscribers(service)
+                || (options != null && options.pinned().contains(service));
+    }
+
+    private void saveNames() {
+        Part current = part;
+        if (current != null) {
+            saved.save(() -> current.equals(part) ? current.held().names() : saved.names());
+        }
+    }
+
+    private void registryChanged(String service) {
+        if (topics.hasSubscribers(service)) {
+            subscribed(service);
+        }
+        if (!allChanged && topics.hasSubscribers(UpdateNotifier.ALL)) {
+            allChanged = true;
+            loop.after(ALL_CHANGED_MS, () -> {
+                allChanged = false;
+                topics.changedAny();
+            });
+        }
+    }
+
+    /** Completes when the snapshot tells the instances of a service. Fails with {@link Lookup.NotLoadedException}. */
+    Future<Void> load(String service) {
+        long timeoutMs = currency.isOutdated(loop.nanoTime()) ? FIRST_LOOKUP_IN_OUTAGE_MS : FIRST_LOOKUP_MS;
+        if (model.snapshot().holds(service)) {
+            return Future.succeededFuture();
+        }
+        return part != null
+                ? part.lookups().load(service, timeoutMs)
+                : afterList().compose(none -> load(service));
+    }
+
+    private Future<Void> afterList() {
+        return closed
+                ? Future.failedFuture(new Lookup.NotLoadedException())
+                : loop.withTimeout(FIRST_LOOKUP_MS, listed.future())
+                        .recover(cause -> Future.failedFuture(new Lookup.NotLoadedException("the services", cause)));
+    }
+
+    /** Whether a service is not held, and known not to exist. */
+    boolean isAbsent(String service) {
+        return part != null && !part.held().follows(service) && part.lookups().isAbsent(service);
+    }
+
+    /** Follows what a topic needs. Its subscribers are notified if that is news to them. */
+    void subscribed(String topic) {
+        Part current = part;
+        if (current == null) {
+            return;
+        }
+        if (topic.equals(UpdateNotifier.ALL)) {
+            boolean missed = !current.lookups().isWatching();
+            current.lookups().watch().index().onSuccess(index -> {
+                if (missed) {
+                    topics.changedAny();
+                }
+            });
+        } else if (!current.held().follows(topic) && !isAbsent(topic) && loading.add(topic)) {
+            load(topic).onComplete(loaded -> {
+                loading.remove(topic);
+                if (loaded.succeeded() && !model.snapshot().holds(topic)) {
+                    topics.absent(model.snapshot().view(topic));
+                }
+            });
+        }
+    }
+
+    /** Returns the index of the last change of any service, or a later one. */
+    Future<Long> indexOfAll() {
+        if (model.snapshot().holdsAll()) {
+            return Future.succeededFuture(model.snapshot().index());
+        }
+        return part == null
+                ? afterList().compose(none -> indexOfAll())
+                : loop.withTimeout(FIRST_LOOKUP_MS, part.lookups().watch().index())
+                        .recover(cause -> Future.failedFuture(new Lookup.NotLoadedException("the services", cause)));
+    }
+
+    /** Whether lookups of a service show its change at this revision. */
+    boolean hasReached(String service, long revision) {
+        if (part == null) {
+            return model.snapshot().revision() >= revision
+                    && (revision == 0 || listed.future().isComplete());
+        }
+        if (revision > 0) {
+            part.lookups().exists(service);
+        }
+        return part.held().hasReached(service, revision);
+    }
+
+    /** Lists again what is incomplete. */
+    void relist() {
+        if (all != null) {
+            all.relist();
+        } else if (part != null) {
+            part.held().relistIncomplete();
+        }
+    }
+
+    void close() {
+        closed = true;
+        closeFeeds();
+    }
+
+    private void closeFeeds() {
+        if (all != null) {
+            all.close();
+            all = null;
+        }
+        Part current = part;
+        part = null;
+        if (current != null) {
+            current.lookups().close();
+            current.held().close();
+        }
+    }
+
+    private long nowMs() {
+        return loop.nanoTime() / 1_000_000;
+    }
+}
