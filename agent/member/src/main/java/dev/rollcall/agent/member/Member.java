@@ -132,6 +132,7 @@ public final class Member {
         long timeoutMs = config.limits().requestTimeout().toMillis();
         ReplicatedState state = files.state();
         this.consensus = new Consensus(fatal, events, (task, delayMs) -> vertx.setTimer(delayMs, id -> task.run()));
+        consensus.adaptTo(config.timing().heartbeatMs());
         this.heartbeats = new LateHeartbeats(config.timing().heartbeatMs());
         this.leases = new LeaderLeases(state.lessor(), this::expire);
         this.address = new MemberAddress(config, state.members(), self, files.addresses());

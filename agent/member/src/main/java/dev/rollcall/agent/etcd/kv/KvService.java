@@ -54,7 +54,14 @@ public final class KvService {
                 false,
                 () -> request.getSerializable()
                         ? permittedRead(request, context)
-                        : shared.awaitReadIndex(context).compose(now -> permittedRead(request, context)));
+                        : awaitReadIndex(request, context).compose(now -> permittedRead(request, context)));
+    }
+
+    /** Only the probes of agents' mirrors ask for the id of the store at its current revision. */
+    private Future<Void> awaitReadIndex(RangeRequest request, CallContext context) {
+        return StoreIds.isAsked(request) && request.getRevision() == 0
+                ? shared.member().readIndex().awaitPeriodic(shared.timeoutMs(context))
+                : shared.awaitReadIndex(context);
     }
 
     private Future<byte[]> permittedRead(RangeRequest request, CallContext context) {

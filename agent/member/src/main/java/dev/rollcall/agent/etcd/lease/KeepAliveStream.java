@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
 final class KeepAliveStream extends ServedStream {
     /** Estimated memory of a pending renewal, from the layout of its objects. */
     private static final int RENEWAL_BYTES = 200;
+    /** After this pause, a renewal comes from a timer, and not from a client that has waited for the previous one. */
+    private static final long PAUSE_NANOS = 500_000_000;
 
     /** A pending renewal. Its header is created before the renewal starts, so that its revision is never too high. */
     private static final class Renewal {
@@ -47,6 +49,7 @@ final class KeepAliveStream extends ServedStream {
     private final int pendingMax;
     private final OpenStreams openStreams;
     private final ArrayDeque<Renewal> pending = new ArrayDeque<>();
+    private long activeNanos = System.nanoTime();
     private boolean halfClosed;
     private boolean awaitingWritable;
 
@@ -83,7 +86,9 @@ final class KeepAliveStream extends ServedStream {
             access.accept(id);
             Renewal renewal = new Renewal(headers.at(revision.getAsLong()), id);
             pending.add(renewal);
-            clock.renew(id).onComplete(ttl -> {
+            boolean periodic = System.nanoTime() - activeNanos >= PAUSE_NANOS;
+            (periodic ? clock.renewPeriodic(id) : clock.renew(id)).onComplete(ttl -> {
+                activeNanos = System.nanoTime();
                 renewal.ttl = ttl;
                 sendResponses();
             });

@@ -14,6 +14,11 @@ public interface LeaseClock {
      */
     Future<Long> renew(long leaseId);
 
+    /** Like {@link #renew}, for a renewal that a timer has caused. If these are frequent, it waits up to 50 ms for others. */
+    default Future<Long> renewPeriodic(long leaseId) {
+        return renew(leaseId);
+    }
+
     /**
      * Completes with the remaining seconds of a lease, rounded down; negative while its expiry is being committed,
      * {@code UNKNOWN} if there is no such lease.

@@ -9,4 +9,9 @@ public interface ReadIndex {
      * call. Waiting calls share one round. Fails with {@code TIMEOUT}, {@code LEADER_CHANGED} or {@code NO_LEADER}.
      */
     Future<Void> await(long timeoutMs);
+
+    /** Like {@link #await}, for a read that a timer has caused. If these are frequent, it waits up to 50 ms for others. */
+    default Future<Void> awaitPeriodic(long timeoutMs) {
+        return await(timeoutMs);
+    }
 }

@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +35,8 @@ import org.jspecify.annotations.Nullable;
 public final class ApplyLoop
         implements SerialExecutor.Work, Consensus.Applier, LinearizableReads.Applied, RevisionNotifier {
     private static final int COMPACTION_ROWS = 256;
+    /** Further ticks are dropped: leases must not expire because of time that a blocked apply thread has missed. */
+    private static final int MAX_PENDING_TICKS = 10;
 
     private record PendingReads(long index, List<Consumer<CompletionBatch>> actions) {}
 
@@ -49,7 +51,7 @@ public final class ApplyLoop
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private final Queue<PendingReads> pendingReads = new ArrayDeque<>();
     private final CompletionBatch responses = new CompletionBatch();
-    private final AtomicBoolean tickPosted = new AtomicBoolean();
+    private final AtomicInteger pendingTicks = new AtomicInteger();
     private @Nullable Proposals proposals;
     private volatile SqliteState file;
     private int generation;
@@ -223,16 +225,23 @@ public final class ApplyLoop
 
     @Override
     public void tick() {
-        // Called every 10 ms. If this thread lags, ticks are merged: leases do not expire because of time this thread
-        // missed.
-        if (tickPosted.compareAndSet(false, true)) {
-            executor.post(this::leaseTick);
+        // Only the ticks of the raft thread count.
+    }
+
+    @Override
+    public void tick(boolean due) {
+        if (pendingTicks.getAndIncrement() == 0) {
+            executor.add(this::leaseTicks);
+        }
+        if (due) {
+            executor.wake();
         }
     }
 
-    private void leaseTick() {
-        tickPosted.set(false);
-        leases.tick();
+    private void leaseTicks() {
+        for (int left = Math.min(pendingTicks.getAndSet(0), MAX_PENDING_TICKS); left > 0; left--) {
+            leases.tick();
+        }
     }
 
     @Override

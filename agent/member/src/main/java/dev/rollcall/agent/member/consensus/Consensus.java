@@ -46,8 +46,12 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
         /** Replaces the state by this snapshot. Later entries follow it. */
         void restored(SnapshotMeta snapshot);
 
-        /** Called every 10 ms. */
-        void tick();
+        /**
+         * Called for each 10 ms.
+         *
+         * @param due false if the tick may wait for the next call of any method
+         */
+        void tick(boolean due);
     }
 
     private final SerialExecutor executor;
@@ -64,7 +68,10 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
     private @Nullable LinearizableReads reads;
     private @Nullable MemberChanges changes;
     private @Nullable SoftState changed;
+    /** Ticks since the last call of the components' timers. */
     private int ticks;
+
+    private boolean coarse;
     private long lastLeader;
     /** Number of installed snapshots. Reports of the apply thread from before the last one are ignored. */
     private int generation;
@@ -95,6 +102,14 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
         components.addAll(others);
         components.add(readIndex); // last, so that a round requested by another component begins in the same batch
         status = raftDriver.status();
+    }
+
+    /**
+     * Lets an idle member with a leader wake up only for its timers, if heartbeats are rare enough. Must be called before
+     * {@link #start}.
+     */
+    public void adaptTo(int heartbeatMs) {
+        coarse = heartbeatMs * 1_000_000L >= 2 * TICKS_PER_TIMER * TICK_NANOS;
     }
 
     public void start() {
@@ -224,11 +239,18 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
     @Override
     public void tick() {
         driver().tick();
-        required(applier).tick();
-        if (++ticks % TICKS_PER_TIMER == 0) {
+        ticks = (ticks + 1) % TICKS_PER_TIMER;
+        required(applier).tick(ticks == 0);
+        if (ticks == 0) {
             long now = System.nanoTime();
             components.forEach(component -> component.onTimer(now));
         }
+    }
+
+    /** An election needs each tick on time, because members begin it one or two ticks apart. */
+    @Override
+    public int idleTicks() {
+        return coarse && lastLeader != 0 ? TICKS_PER_TIMER - ticks : 1;
     }
 
     @Override

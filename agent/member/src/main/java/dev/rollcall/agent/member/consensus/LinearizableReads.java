@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  * next one. A round that fails, for example because the leader changed, is repeated under a new id until the reads'
  * deadlines.
  *
- * <p>{@link #await} and {@link #confirm} may be called from any thread, everything else on the raft thread.
+ * <p>The methods of {@link ReadIndex} and {@link #confirm} may be called from any thread, everything else on the raft thread.
  */
 public final class LinearizableReads implements ReadIndex, RaftComponent {
     /** Limit of pending reads. More are refused. */
@@ -38,6 +38,7 @@ public final class LinearizableReads implements ReadIndex, RaftComponent {
     private final RaftPort raft;
     private final Applied applied;
     private final Queue<Pending> queued = new ConcurrentLinkedQueue<>();
+    private final PeriodicRequests<Pending> periodic = new PeriodicRequests<>();
     private final AtomicInteger pendingCount = new AtomicInteger();
     private final LongAdder timedOut = new LongAdder();
     private final LongAdder failures = new LongAdder();
@@ -72,6 +73,15 @@ public final class LinearizableReads implements ReadIndex, RaftComponent {
 
     @Override
     public Future<Void> await(long timeoutMs) {
+        return await(timeoutMs, false);
+    }
+
+    @Override
+    public Future<Void> awaitPeriodic(long timeoutMs) {
+        return await(timeoutMs, true);
+    }
+
+    private Future<Void> await(long timeoutMs, boolean mayWait) {
         if (stopped) {
             return Future.failedFuture(EtcdError.STOPPED.exception());
         }
@@ -81,11 +91,15 @@ public final class LinearizableReads implements ReadIndex, RaftComponent {
         Context loop = CompletionBatch.currentLoop();
         Promise<Void> promise = Promise.promise();
         long wait = timeoutMs <= 0 ? requestTimeoutMs : Math.min(timeoutMs, requestTimeoutMs);
-        confirm(
+        pendingCount.incrementAndGet();
+        Pending read = new Pending(
                 System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(wait),
                 out -> out.add(loop, promise::tryComplete),
                 () -> responses.add(loop, () -> promise.tryFail(EtcdError.TIMEOUT.exception())));
-        raft.post(() -> {});
+        if (!(mayWait && periodic.hold(read))) {
+            queued.add(read);
+            raft.post(() -> {});
+        }
         return promise.future();
     }
 
@@ -148,7 +162,8 @@ public final class LinearizableReads implements ReadIndex, RaftComponent {
 
     @Override
     public void onTimer(long nowNanos) {
-        if (inRound.stream().anyMatch(read -> read.deadlineNanos() - nowNanos <= 0)) {
+        periodic.release(queued);
+        if (!inRound.isEmpty() && inRound.stream().anyMatch(read -> read.deadlineNanos() - nowNanos <= 0)) {
             List<Pending> rest = new ArrayList<>();
             for (Pending read : inRound) {
                 if (read.deadlineNanos() - nowNanos <= 0) {
@@ -173,6 +188,7 @@ public final class LinearizableReads implements ReadIndex, RaftComponent {
     /** Fails the pending reads. Call it after the raft thread has stopped. */
     public void stop() {
         stopped = true;
+        periodic.release(queued);
         inRound.forEach(read -> read.failed().run());
         queued.forEach(read -> read.failed().run());
         responses.flush();

@@ -13,7 +13,10 @@ import java.util.concurrent.locks.LockSupport;
  *
  * <p><b>Threads.</b> One thread at a time runs tasks: the executor's own thread, or an event loop that has just posted
  * a small task and calls {@link #runInline}, because waking a thread would cost more than the task. Each thread sees
- * everything that the one before it wrote. The timer runs on the own thread only.
+ * everything that the one before it wrote.
+ *
+ * <p><b>Timer.</b> The ticks that are due run before each batch, on the thread of that batch. So tasks always see the current
+ * time, and the own thread may sleep through a few ticks.
  */
 public final class SerialExecutor {
     private static final int BATCH = 1_024;
@@ -22,10 +25,18 @@ public final class SerialExecutor {
     /** Interval at which the own thread checks whether an inline run has ended, in case it was not notified. */
     private static final long RUNNING_CHECK_NANOS = 1_000_000;
 
+    /** Most ticks that run together. The rest of a longer pause does not count, because this process did not see it. */
+    static final int MAX_TICKS = 6;
+
     /** Callbacks of the executor, run like its tasks. */
     public interface Work {
-        /** Called once per interval. Missed intervals are skipped. */
+        /** Called once per interval. Intervals that a pause has missed are skipped. */
         void tick();
+
+        /** Number of ticks, less than {@link #MAX_TICKS}, that the thread may wait for if it has no tasks. */
+        default int idleTicks() {
+            return 1;
+        }
 
         /** Called after each batch of tasks and each tick. */
         void afterBatch();
@@ -42,6 +53,10 @@ public final class SerialExecutor {
      */
     private final AtomicBoolean running = new AtomicBoolean(true);
 
+    private long nextTickNanos;
+    /** When the own thread wakes up if no task arrives. */
+    private long wakeUpNanos;
+
     private volatile boolean idle;
     /** Whether the own thread is waiting to run tasks. It has priority over inline runs. */
     private volatile boolean ownThreadWaits;
@@ -57,6 +72,8 @@ public final class SerialExecutor {
     }
 
     public void start() {
+        nextTickNanos = System.nanoTime() + tickNanos;
+        wakeUpNanos = nextTickNanos;
         running.set(false);
         thread.start();
     }
@@ -68,12 +85,12 @@ public final class SerialExecutor {
     }
 
     /** Queues a task without waking a thread: {@link #runInline} or {@link #wake} must follow. Any thread. */
-    void add(Runnable task) {
+    public void add(Runnable task) {
         tasks.add(task);
     }
 
     /** Wakes the own thread if it is idle. Any thread. */
-    void wake() {
+    public void wake() {
         // A thread that is running tasks checks the queue again before it leaves.
         if (idle && !running.get()) {
             LockSupport.unpark(thread);
@@ -86,14 +103,19 @@ public final class SerialExecutor {
      */
     void runInline() {
         if (!ownThreadWaits && tryAcquire()) {
+            boolean sleepsTooLong = false;
             try {
                 for (int batches = 0; batches < INLINE_BATCHES && runBatch(); batches++) {
                     work.afterBatch();
                 }
+                sleepsTooLong = idleUntilNanos() - wakeUpNanos < 0;
             } catch (Throwable e) {
                 fail(e);
             }
-            releaseInline();
+            running.set(false);
+            if (sleepsTooLong || ownThreadWaits || stopping || !tasks.isEmpty()) {
+                LockSupport.unpark(thread);
+            }
         } else if (!tasks.isEmpty()) {
             LockSupport.unpark(thread);
         }
@@ -101,13 +123,6 @@ public final class SerialExecutor {
 
     private boolean tryAcquire() {
         return !running.get() && running.compareAndSet(false, true);
-    }
-
-    private void releaseInline() {
-        running.set(false);
-        if (ownThreadWaits || stopping || !tasks.isEmpty()) {
-            LockSupport.unpark(thread);
-        }
     }
 
     private void fail(Throwable cause) {
@@ -139,28 +154,22 @@ public final class SerialExecutor {
     }
 
     private void run() {
-        long nextTick = System.nanoTime() + tickNanos;
         acquire();
         while (!stopping) {
             boolean busy = false;
             try {
                 busy = runBatch();
-                if (System.nanoTime() - nextTick >= 0) {
-                    // After a pause the timer runs once, not several times: time that this process did not see does not
-                    // count.
-                    nextTick = Math.max(nextTick + tickNanos, System.nanoTime());
-                    work.tick();
-                    busy = true;
-                }
                 if (busy) {
                     work.afterBatch();
                 }
+                wakeUpNanos = idleUntilNanos();
             } catch (Throwable e) {
                 fail(e);
             }
+            long untilNanos = wakeUpNanos;
             running.set(false);
             if (!busy) {
-                park(nextTick - System.nanoTime());
+                park(untilNanos - System.nanoTime());
             }
             acquire();
         }
@@ -177,14 +186,29 @@ public final class SerialExecutor {
         }
     }
 
+    private long idleUntilNanos() {
+        return nextTickNanos + (work.idleTicks() - 1) * tickNanos;
+    }
+
+    private boolean runTicks() {
+        long nowNanos = System.nanoTime();
+        int ticks = 0;
+        for (; nowNanos - nextTickNanos >= 0 && !stopping; ticks++) {
+            nextTickNanos = (ticks == MAX_TICKS - 1 ? nowNanos : nextTickNanos) + tickNanos;
+            work.tick();
+        }
+        return ticks > 0;
+    }
+
     private boolean runBatch() {
+        boolean ticked = runTicks();
         int done = 0;
         Runnable task;
         while (done < BATCH && !stopping && (task = tasks.poll()) != null) {
             task.run();
             done++;
         }
-        return done > 0;
+        return ticked || done > 0;
     }
 
     private void park(long nanos) {

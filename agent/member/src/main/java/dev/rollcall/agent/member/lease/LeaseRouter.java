@@ -3,6 +3,7 @@ package dev.rollcall.agent.member.lease;
 import dev.rollcall.agent.member.api.LeaseClock;
 import dev.rollcall.agent.member.consensus.CompletionBatch;
 import dev.rollcall.agent.member.consensus.LinearizableReads;
+import dev.rollcall.agent.member.consensus.PeriodicRequests;
 import dev.rollcall.agent.member.consensus.RaftComponent;
 import dev.rollcall.agent.member.consensus.RaftPort;
 import dev.rollcall.agent.peer.PeerCalls;
@@ -56,6 +57,7 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
     private final LinearizableReads reads;
     private final LeaderLeases leader;
     private final Queue<PendingRequest> queued = new ConcurrentLinkedQueue<>();
+    private final PeriodicRequests<PendingRequest> periodic = new PeriodicRequests<>();
     private final AtomicInteger pendingCount = new AtomicInteger();
     private final Map<Long, Batch> batches = new HashMap<>();
     private final List<PendingRequest> retries = new ArrayList<>();
@@ -79,15 +81,20 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
 
     @Override
     public Future<Long> renew(long leaseId) {
-        return send(new Request(true, leaseId));
+        return send(new Request(true, leaseId), false);
+    }
+
+    @Override
+    public Future<Long> renewPeriodic(long leaseId) {
+        return send(new Request(true, leaseId), true);
     }
 
     @Override
     public Future<Long> remaining(long leaseId) {
-        return send(new Request(false, leaseId));
+        return send(new Request(false, leaseId), false);
     }
 
-    private Future<Long> send(Request request) {
+    private Future<Long> send(Request request, boolean mayWait) {
         if (stopped) {
             return Future.failedFuture(EtcdError.STOPPED.exception());
         }
@@ -100,8 +107,10 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
                 System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(requestTimeoutMs),
                 CompletionBatch.currentLoop(),
                 Promise.promise());
-        queued.add(pending);
-        raft.post(() -> {});
+        if (!(mayWait && periodic.hold(pending))) {
+            queued.add(pending);
+            raft.post(() -> {});
+        }
         return pending.promise().future();
     }
 
@@ -188,6 +197,7 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
 
     @Override
     public void onTimer(long nowNanos) {
+        periodic.release(queued);
         for (Iterator<Batch> all = batches.values().iterator(); all.hasNext(); ) {
             Batch batch = all.next();
             if (nowNanos - batch.sentAtNanos() > BATCH_TIMEOUT_NANOS) {
@@ -219,6 +229,7 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
     /** Fails the pending requests. Call it after the raft thread has stopped. */
     public void stop() {
         stopped = true;
+        periodic.release(queued);
         Collection<PendingRequest> left = new ArrayList<>(queued);
         left.addAll(retries);
         batches.values().forEach(batch -> left.addAll(batch.requests()));

@@ -66,4 +66,34 @@ class LinearizableReadsTest {
         assertFalse(longTimeout.isComplete());
         assertEquals(1, reads.pending());
     }
+
+    @Test
+    void frequentPeriodicReadsShareARoundAtTheTimer() {
+        for (int round = 1; round <= PeriodicRequests.FREQUENT; round++) {
+            Future<Void> rare = reads.awaitPeriodic(0);
+            reads.beforeFlush();
+            confirm(round);
+            assertTrue(rare.succeeded());
+        }
+        reads.onTimer(System.nanoTime());
+        raft.rounds.clear();
+        Future<?> held = Future.all(reads.awaitPeriodic(0), reads.awaitPeriodic(0));
+        reads.beforeFlush();
+        assertEquals(List.of(), raft.rounds);
+        assertEquals(2, reads.pending());
+
+        Future<Void> other = reads.await(0);
+        reads.beforeFlush();
+        confirm(raft.rounds.get(0));
+        assertTrue(other.succeeded());
+
+        reads.onTimer(System.nanoTime());
+        reads.beforeFlush();
+        confirm(raft.rounds.get(1));
+        assertTrue(held.succeeded());
+
+        var unused = reads.awaitPeriodic(0);
+        reads.beforeFlush();
+        assertEquals(3, raft.rounds.size(), "two reads in an interval are not frequent");
+    }
 }

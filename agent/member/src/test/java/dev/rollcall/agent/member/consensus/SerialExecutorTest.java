@@ -13,6 +13,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -24,7 +25,7 @@ class SerialExecutorTest {
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     /** Has no synchronisation of its own: the counts are right only if tasks run one at a time. */
-    private static final class Counter implements SerialExecutor.Work {
+    private final class Counter implements SerialExecutor.Work {
         private final AtomicInteger inside = new AtomicInteger();
         private final List<Integer> last = new ArrayList<>(List.of(0, 0, 0, 0));
         private int done;
@@ -33,6 +34,8 @@ class SerialExecutorTest {
         private int withoutAfterBatch;
         private final AtomicInteger ticks = new AtomicInteger();
         private volatile int seen;
+        /** Posted at the end of a batch. */
+        private @Nullable Runnable nextBatch;
 
         void one(int thread, int number) {
             enter();
@@ -62,6 +65,10 @@ class SerialExecutorTest {
             enter();
             withoutAfterBatch = 0;
             seen = done;
+            if (nextBatch != null) {
+                executor.post(nextBatch);
+                nextBatch = null;
+            }
             inside.decrementAndGet();
         }
     }
@@ -194,5 +201,25 @@ class SerialExecutorTest {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /** The task blocks for many ticks. Only a few of them count, and they precede the next batch. */
+    @Test
+    void limitsTicksAfterAPause() {
+        int[] ticksInPause = new int[1];
+        executor.start();
+        executor.post(() -> {
+            long endNanos = System.nanoTime() + 10L * SerialExecutor.MAX_TICKS * TICK_NANOS;
+            while (System.nanoTime() - endNanos < 0) {
+                Thread.onSpinWait();
+            }
+            int before = counter.ticks.get();
+            counter.nextBatch = () -> {
+                ticksInPause[0] = counter.ticks.get() - before;
+                counter.one(0, 1);
+            };
+        });
+        awaitDone(1);
+        assertEquals(SerialExecutor.MAX_TICKS, ticksInPause[0]);
     }
 }

@@ -85,4 +85,26 @@ class LeaseRouterTest {
         assertEquals(EtcdError.TIMEOUT.text(), failure(remaining).text());
         assertEquals(0, router.pending());
     }
+
+    @Test
+    void frequentPeriodicRenewalsShareABatchAtTheTimer() {
+        for (int timer = 0; timer < 3; timer++) {
+            for (int lease = 1; lease <= 10; lease++) {
+                assertFalse(router.renewPeriodic(lease).isComplete());
+                router.beforeFlush();
+            }
+            router.onTimer(System.nanoTime() - TimeUnit.HOURS.toNanos(1));
+            router.beforeFlush();
+        }
+        assertEquals(
+                List.of(1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 10, 10),
+                sent.stream().map(batch -> batch.requests().size()).toList());
+
+        Future<Long> held = router.renewPeriodic(1);
+        assertFalse(router.renew(2).isComplete());
+        router.beforeFlush();
+        assertEquals(2, sent.get(12).requests().get(0).leaseId());
+        router.stop();
+        assertEquals(EtcdError.STOPPED.text(), failure(held).text());
+    }
 }
