@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BenchCompareIT {
     @Test
     void printsEveryLoad(@TempDir Path directory) throws IOException, InterruptedException {
-        List<String> rows = compare(directory, "put,range,txn,mixed,lease-keepalive,watch");
+        List<String> rows = compare(directory, "put,range,txn,mixed,lease-keepalive,watch,cold");
         for (int nodes : List.of(1, 3)) {
             assertRows(
                     rows,
@@ -37,7 +37,9 @@ class BenchCompareIT {
                     "txn of 2 puts",
                     "75 % linearizable range",
                     "lease keepalive",
-                    "watch: 1 writer");
+                    "watch: 1 writer",
+                    "cold: the first 40 puts",
+                    "cold: the next 40 puts");
         }
     }
 

@@ -21,6 +21,7 @@ public final class Comparison {
         List<String> names = new ArrayList<>();
         LoadCase.all().forEach(load -> names.add(load.name()));
         names.addAll(List.of(
+                ColdBenchmark.NAME,
                 LeaseExpiryBenchmark.NAME,
                 FailoverBenchmark.KILLED,
                 FailoverBenchmark.SILENT,
@@ -70,6 +71,9 @@ public final class Comparison {
             }
         }
         for (int nodes : options.nodes) {
+            if (options.isMeasured(ColdBenchmark.NAME, nodes)) {
+                benchmarks.add(new ColdBenchmark(context, nodes));
+            }
             if (options.isMeasured(LeaseExpiryBenchmark.NAME, nodes)) {
                 benchmarks.add(new LeaseExpiryBenchmark(context, nodes));
             }

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Compares discovery with Consul. Each round starts a new {@link Datacenter} of each product, one after the other. */
 public final class ConsulBenchmark {
@@ -64,9 +65,12 @@ public final class ConsulBenchmark {
         }
     }
 
-    public ConsulBenchmark(Path directory, Path rollcall, Path consul, Options options) {
+    /** @param consul null to measure Rollcall only */
+    public ConsulBenchmark(Path directory, Path rollcall, @Nullable Path consul, Options options) {
         this.directory = directory;
-        this.products = List.of(Product.rollcall(rollcall), Product.consul(consul));
+        this.products = consul == null
+                ? List.of(Product.rollcall(rollcall))
+                : List.of(Product.rollcall(rollcall), Product.consul(consul));
         this.options = options;
     }
 
@@ -77,8 +81,8 @@ public final class ConsulBenchmark {
      * @return a table of medians in Markdown
      */
     public String run(Consumer<String> log) throws InterruptedException {
-        String head = "| | " + products.get(0).version() + " | "
-                + products.get(1).version() + " | Ratio |\n|---|---|---|---|\n";
+        String rival = products.size() > 1 ? products.get(1).version() : "Consul";
+        String head = "| | " + products.get(0).version() + " | " + rival + " | Ratio |\n|---|---|---|---|\n";
         List<List<Map<Row, Double>>> results = List.of(new ArrayList<>(), new ArrayList<>());
         for (int round = 1; round <= options.rounds(); round++) {
             for (int i = 0; i < products.size(); i++) {

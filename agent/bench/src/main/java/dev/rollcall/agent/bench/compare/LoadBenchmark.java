@@ -35,7 +35,7 @@ final class LoadBenchmark implements Benchmark {
     }
 
     /** @param cpuUs processor time of the servers */
-    private record Round(LoadResult result, double cpuUs) {}
+    record Round(LoadResult result, double cpuUs) {}
 
     LoadBenchmark(BenchmarkContext context, int nodes) {
         this.context = context;
@@ -155,7 +155,11 @@ final class LoadBenchmark implements Benchmark {
 
     private void record(LoadCase load, Samples to, int number, Cluster cluster) throws InterruptedException {
         LoadOptions options = load.options(context.options().scale, context.options().keySpace, number);
-        Round round = run(cluster, load.load(), options, load.connections());
+        record(context, load.name(), to, number, cluster, run(cluster, load.load(), options, load.connections()));
+    }
+
+    /** Adds the figures of a round to a row, and logs them. */
+    static void record(BenchmarkContext context, String name, Samples to, int number, Cluster cluster, Round round) {
         LoadResult result = round.result();
         if (result.operations() == 0) {
             throw new CommandException("round " + number + ", no operation succeeded: " + result.errors());
@@ -176,8 +180,8 @@ final class LoadBenchmark implements Benchmark {
                 "round %d, %d node(s), %s, %-8s  %,9.0f/s  p50 %.2f  p99 %.2f  p99.9 %.2f ms  CPU %.1f us"
                         + "  (client %.1f us)%s",
                 number,
-                nodes,
-                load.name(),
+                cluster.size(),
+                name,
                 product.name(),
                 result.throughput(),
                 result.percentileMs(50),

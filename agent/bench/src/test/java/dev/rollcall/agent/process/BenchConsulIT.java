@@ -1,0 +1,26 @@
+package dev.rollcall.agent.process;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.agent.bench.compare.ConsulBenchmark;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs Rollcall's side of {@code rollcall bench discovery --consul} in its minimal size. */
+@LongTest(seconds = 30)
+class BenchConsulIT {
+    @Test
+    void measuresEveryRow(@TempDir Path directory) throws Exception {
+        Path launcher = Path.of(BenchCompareIT.launcher(directory));
+        String table = new ConsulBenchmark(directory, launcher, null, new ConsulBenchmark.Options(1, 10, 0, 2, 1))
+                .run(step -> {});
+        List<String> rows = table.lines().skip(2).toList();
+        assertEquals(11, rows.size(), table);
+        for (String row : rows) {
+            assertTrue(row.matches("\\| [^|]+ \\| [\\d,.]+ \\|.*"), table);
+        }
+    }
+}
