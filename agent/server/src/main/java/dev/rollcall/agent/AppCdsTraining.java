@@ -17,6 +17,8 @@ import io.vertx.core.net.NetSocket;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -36,14 +38,17 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts and stops an agent so that the JVM can record an AppCDS archive of the classes that a start needs. Each process
- * runs one role and loads as few other classes as possible, because unneeded classes in the archive cost memory at every
- * start.
+ * Starts an agent and uses it, so that the JVM can record an AppCDS archive of the classes that a start, the first
+ * registrations and the first lookups need. Each process runs one role and loads as few other classes as possible, because
+ * unneeded classes in the archive cost memory at every start.
  */
 public final class AppCdsTraining {
     private static final long READY_TIMEOUT_NANOS = Duration.ofSeconds(60).toNanos();
     private static final long POLL_INTERVAL_MS = 20;
     private static final int READ_TIMEOUT_MS = 5_000;
+
+    /** From this number of services on, an agent saves them in a journal. */
+    private static final int SERVICES = 10;
 
     /** First argument of the child process that runs the store for a client agent. */
     private static final String STORE = "store";
@@ -65,19 +70,20 @@ public final class AppCdsTraining {
             Main.main(Arrays.copyOfRange(args, 1, args.length));
             return;
         }
-        List<Integer> ports = freePorts(3);
+        List<Integer> ports = freePorts(4);
         Path directory = Files.createDirectories(Path.of(args[1]));
         int clientPort = ports.get(0);
         int peerPort = ports.get(1);
         int otherPort = ports.get(2);
+        int dnsPort = ports.get(3);
         List<String> voterFlags = voterFlags(directory, url(clientPort), url(peerPort));
         boolean trained = switch (args[0]) {
-            case "client" -> client(voterFlags, clientPort, otherPort);
+            case "client" -> client(voterFlags, directory, clientPort, otherPort, dnsPort);
             case "tls" ->
-                runUntilReady(tlsFlags(directory, clientPort, peerPort, otherPort), clientPort)
+                runUntilReady(tlsFlags(directory, clientPort, peerPort, otherPort), clientPort, dnsPort)
                         && canEncrypt(directory, otherPort)
                         && canEncrypt(directory, peerPort);
-            default -> runUntilReady(voterFlags, clientPort);
+            default -> runUntilReady(voterFlags, clientPort, dnsPort);
         };
         if (!trained) {
             Runtime.getRuntime().halt(1); // the agent's shutdown hook would exit with 0
@@ -132,7 +138,7 @@ public final class AppCdsTraining {
         return flags;
     }
 
-    private static boolean client(List<String> voterFlags, int voterPort, int port)
+    private static boolean client(List<String> voterFlags, Path directory, int voterPort, int port, int dnsPort)
             throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -149,26 +155,65 @@ public final class AppCdsTraining {
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .start();
         try {
-            return runUntilReady(List.of("--join=127.0.0.1:" + voterPort, "--listen-client-urls=" + url(port)), port);
+            return runUntilReady(
+                    List.of(
+                            "--join=127.0.0.1:" + voterPort,
+                            "--listen-client-urls=" + url(port),
+                            "--data-dir=" + directory.resolve("client")),
+                    port,
+                    dnsPort);
         } finally {
             store.destroyForcibly();
         }
     }
 
-    /** Runs an agent with these flags until it is ready; returns false on a timeout. */
-    private static boolean runUntilReady(List<String> flags, int port) throws InterruptedException {
+    /** Runs an agent with these flags until it is ready, and uses it; returns false on a timeout. */
+    private static boolean runUntilReady(List<String> roleFlags, int port, int dnsPort) throws InterruptedException {
+        List<String> flags = new ArrayList<>(roleFlags);
+        flags.add("--dns-listen=127.0.0.1:" + dnsPort);
         PrintStream discard = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
         Thread agent = new Thread(() -> new Main(Map.of(), discard, discard, Main::runAgent).run(flags), "training");
         agent.setDaemon(true);
         agent.start();
         long deadline = System.nanoTime() + READY_TIMEOUT_NANOS;
-        while (!ready(port)) {
+        while (!succeeds(port, "GET /readyz", "")) {
             if (System.nanoTime() - deadline > 0) {
                 return false;
             }
             Thread.sleep(POLL_INTERVAL_MS);
         }
-        return canWatch(port);
+        return canWatch(port) && canDiscover(port) && canResolve(dnsPort);
+    }
+
+    private static boolean canDiscover(int port) {
+        boolean succeeded = true;
+        for (int i = 0; i < SERVICES; i++) {
+            succeeded &= succeeds(
+                    port,
+                    "PUT /v1/agent/service/register",
+                    "{\"Name\":\"s\",\"ID\":\"" + i + "\",\"Address\":\"127.0.0.1\",\"Port\":" + port
+                            + ",\"Check\":{\"TTL\":\"1m\",\"Status\":\"passing\"}}");
+        }
+        return succeeded
+                && succeeds(port, "PUT /v1/agent/check/fail/service:0", "")
+                && succeeds(port, "PUT /v1/agent/service/deregister/0", "")
+                && succeeds(port, "GET /v1/health/service/s?passing", "")
+                && succeeds(port, "GET /v1/catalog/services", "")
+                && succeeds(port, "GET /v1/services/s", "");
+    }
+
+    /** Whether a DNS query for the addresses of the service gets a response. */
+    private static boolean canResolve(int port) {
+        byte[] query = "\0\1\0\0\0\1\0\0\0\0\0\0\1s\7service\10rollcall\0\0\1\0\1".getBytes(StandardCharsets.US_ASCII);
+        try (DatagramSocket socket = new DatagramSocket()) {
+            socket.setSoTimeout(READ_TIMEOUT_MS);
+            DatagramPacket packet = new DatagramPacket(query, query.length, InetAddress.getLoopbackAddress(), port);
+            socket.send(packet);
+            socket.receive(packet);
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
     }
 
     /** Whether a gRPC client can watch a key and put it, which loads the classes for the first client. */
@@ -240,11 +285,12 @@ public final class AppCdsTraining {
         }
     }
 
-    /** Whether the agent reports that it is ready. Uses a socket to keep an HTTP client's classes out of the archive. */
-    private static boolean ready(int port) {
+    /** Whether an HTTP request succeeds. Uses a socket to keep an HTTP client's classes out of the archive. */
+    private static boolean succeeds(int port, String methodAndPath, String body) {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             socket.setSoTimeout(READ_TIMEOUT_MS);
-            String request = "GET /readyz HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n";
+            String request = methodAndPath + " HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\nContent-Length: "
+                    + body.length() + "\r\n\r\n" + body;
             socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
             String response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             return response.startsWith("HTTP/1.1 200");

@@ -25,19 +25,22 @@ public final class StreamingJson implements JsonFactory {
     }
 
     /**
-     * Parses each text with a factory of its own. A factory keeps thousands of the field names that it has read, and callers
-     * choose the names in records and registrations, with up to 50,000 characters each.
+     * Keeps no field names between texts. A factory would keep thousands of them, and callers choose the names in records and
+     * registrations, with up to 50,000 characters each. Bytes need a factory of their own, because Jackson checks their UTF-8
+     * only with a table of names.
      */
     private static final class Codec extends JacksonCodec {
         private final com.fasterxml.jackson.core.JsonFactory settings = com.fasterxml.jackson.core.JsonFactory.builder()
                 .disable(Feature.INTERN_FIELD_NAMES)
                 .enable(JsonReadFeature.ALLOW_JAVA_COMMENTS)
                 .build();
+        private final com.fasterxml.jackson.core.JsonFactory withoutNames =
+                settings.rebuild().disable(Feature.CANONICALIZE_FIELD_NAMES).build();
 
         @Override
         public <T> T fromString(String json, Class<T> type) {
             try {
-                return fromParser(settings.copy().createParser(json), type);
+                return fromParser(withoutNames.createParser(json), type);
             } catch (IOException e) {
                 throw new DecodeException("Failed to decode:" + e.getMessage(), e);
             }
