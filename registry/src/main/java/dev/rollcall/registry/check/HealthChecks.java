@@ -206,8 +206,10 @@ public final class HealthChecks {
     /** Returns the worst status of any check; passing if there is none. */
     public Status status() {
         for (Status status : WORST_FIRST) {
-            if (checks.stream().anyMatch(check -> check.status() == status)) {
-                return status;
+            for (HealthCheck check : checks) {
+                if (check.status() == status) {
+                    return status;
+                }
             }
         }
         return Status.PASSING;

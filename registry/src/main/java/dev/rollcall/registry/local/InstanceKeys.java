@@ -180,9 +180,14 @@ final class InstanceKeys {
     }
 
     /** Watches the keys, if a transaction at this revision has just replaced the assumption. */
-    void confirm(long revision) {
+    void confirm(long revision, WatchStarts starts) {
         if (assumed && !closed) {
-            newMirror().startAfter(revision);
+            KeyMirror<Change> created = newMirror();
+            starts.add(() -> {
+                if (created == mirror && !closed) {
+                    created.startAfter(revision);
+                }
+            });
         }
     }
 

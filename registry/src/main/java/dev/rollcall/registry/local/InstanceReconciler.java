@@ -44,6 +44,7 @@ final class InstanceReconciler implements SharedLease.Holder {
     private final Desired desired;
     private final InstanceKeys keys;
     private final SharedLease.Pool pool;
+    private final WatchStarts watchStarts;
     /** The last one has the desired TTL. The keys may be attached to the others until the next write. */
     private final List<SharedLease> leases = new ArrayList<>(1);
 
@@ -87,12 +88,11 @@ final class InstanceReconciler implements SharedLease.Holder {
         PRESENT
     }
 
-    InstanceReconciler(
-            EventLoopExecutor loop, KeyValue store, SharedLease.Pool pool, AgentIdentity agent, Desired desired) {
-        this.loop = loop;
+    InstanceReconciler(Registration.Shared shared, Desired desired) {
+        this.loop = shared.loop();
         this.backoff = new Backoff(50, 3_000, loop.random());
-        this.store = store;
-        this.agent = agent;
+        this.store = shared.store();
+        this.agent = shared.agent();
         this.desired = desired;
         Instance instance = desired.instance(agent);
         this.keys = new InstanceKeys(
@@ -102,7 +102,8 @@ final class InstanceReconciler implements SharedLease.Holder {
                 instance.id(),
                 this::reconcile,
                 () -> leases.forEach(SharedLease::auditSoon));
-        this.pool = pool;
+        this.pool = shared.leases();
+        this.watchStarts = shared.watchStarts();
     }
 
     AgentIdentity agent() {
@@ -332,7 +333,7 @@ final class InstanceReconciler implements SharedLease.Holder {
                         keys.applyReads(result.result());
                         stepPending = true;
                     }
-                    keys.confirm(revision);
+                    keys.confirm(revision, watchStarts);
                     return Future.succeededFuture();
                 });
     }

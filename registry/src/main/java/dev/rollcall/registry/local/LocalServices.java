@@ -80,7 +80,14 @@ public final class LocalServices {
         this.table = table;
         this.drainDelayMs = options.drainDelay().toMillis();
         Registration.Shared shared = new Registration.Shared(
-                loop, store, new SharedLease.Pool(loop, store), probes, agent, addresses, new Owner());
+                loop,
+                store,
+                new SharedLease.Pool(loop, store),
+                new WatchStarts(loop),
+                probes,
+                agent,
+                addresses,
+                new Owner());
         this.registrations = new Registrations(
                 (definition, configured) -> new Registration(shared, definition, configured),
                 options.configured(),

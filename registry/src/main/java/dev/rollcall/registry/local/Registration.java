@@ -79,6 +79,7 @@ final class Registration implements InstanceReconciler.Desired {
             EventLoopExecutor loop,
             KeyValue store,
             SharedLease.Pool leases,
+            WatchStarts watchStarts,
             Probes probes,
             AgentIdentity agent,
             HostAddresses addresses,
@@ -100,7 +101,7 @@ final class Registration implements InstanceReconciler.Desired {
         this.checks = new HealthChecks(loop, shared.probes(), this::statusChanged);
         this.criticalTimer =
                 new CriticalTimer(loop, shared.store(), CriticalTimer.MIN_MS, () -> owner.criticalTooLong(this));
-        this.reconciler = new InstanceReconciler(loop, shared.store(), shared.leases(), shared.agent(), this);
+        this.reconciler = new InstanceReconciler(shared, this);
         checks.define(name(), definition.checks());
     }
 

@@ -65,6 +65,7 @@ class ManyServicesTest {
         for (int i = 0; i < MANY; i++) {
             register(web(i));
         }
+        clock.advance(ofSeconds(1)); // starts the delayed watches
     }
 
     @AfterAll
@@ -78,6 +79,7 @@ class ManyServicesTest {
         for (int i = MANY; i < 10 * MANY; i++) {
             register(web(i));
         }
+        clock.advance(ofSeconds(1));
         assertEquals(
                 before.size(), callsDuring(() -> clock.advance(ofMinutes(5))).size(), 1);
         assertEquals(List.of("renew", "leaseKeys"), before.stream().distinct().toList());
@@ -326,5 +328,21 @@ class ManyServicesTest {
         clock.runTasks();
         assertTrue(future.succeeded(), future::toString);
         return future.result();
+    }
+
+    @Test
+    void deletionBeforeADelayedWatchIsRepaired() {
+        int last = MANY + WatchStarts.IMMEDIATE;
+        List<String> burst = callsDuring(() -> {
+            for (int i = MANY; i <= last; i++) {
+                register(web(i));
+            }
+        });
+        assertEquals(
+                2 * WatchStarts.IMMEDIATE,
+                burst.stream().filter("watch"::equals).count());
+        store.delete(key(last));
+        clock.advance(ofSeconds(1));
+        assertNotNull(store.get(key(last)));
     }
 }

@@ -40,8 +40,9 @@ final class JsonBody {
     JsonBody(JsonObject json) {
         json.forEach(field -> {
             if (field.getValue() != null) {
-                fields.put(normalized(field.getKey()), field.getValue());
-                unread.put(normalized(field.getKey()), field.getKey());
+                String name = normalized(field.getKey());
+                fields.put(name, field.getValue());
+                unread.put(name, field.getKey());
             }
         });
     }
@@ -64,15 +65,19 @@ final class JsonBody {
     /** @throws InvalidServiceException if the body is not a JSON object */
     static JsonBody parse(@Nullable Buffer body) {
         Buffer bytes = body == null ? Buffer.buffer() : body;
-        JsonSize.require("the body", bytes.toString());
+        String text = bytes.toString();
+        JsonSize.require("the body", text);
         JsonObject json;
         try {
             json = new JsonObject(bytes);
         } catch (DecodeException malformed) {
             throw new InvalidServiceException("Request decode failed: the body is not a JSON object");
         }
+        boolean plainAscii = !text.contains("\\u")
+                && text.getBytes(StandardCharsets.UTF_8).length == text.length()
+                && text.indexOf(0) < 0;
         // Responses could not contain such a text, so that clients could not deregister its service.
-        if (!StandardCharsets.UTF_8.newEncoder().canEncode(json.encode())) {
+        if (!plainAscii && !StandardCharsets.UTF_8.newEncoder().canEncode(json.encode())) {
             throw new InvalidServiceException(
                     "Request decode failed: a string contains half of a surrogate pair, such as \\ud800");
         }
@@ -84,8 +89,9 @@ final class JsonBody {
     }
 
     private @Nullable Object read(String name) {
-        unread.remove(normalized(name));
-        return fields.get(normalized(name));
+        String key = normalized(name);
+        unread.remove(key);
+        return fields.get(key);
     }
 
     boolean has(String name) {
