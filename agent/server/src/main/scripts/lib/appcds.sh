@@ -11,6 +11,11 @@ archive_kind() {
     esac
 }
 
+# JDK 25 and later can also keep linked classes and the profiles of methods, in an AOT cache. It is the archive of the kind aot.
+has_aot_cache() {
+    grep -qs '^JAVA_VERSION="\(2[5-9]\|[3-9][0-9]\)' "${java%/bin/java}/release"
+}
+
 # archive_of KIND: an archive is valid for one JDK, one build and one directory. The container image has one for all kinds.
 archive_of() {
     image=$home/rollcall-$(cksum 2>/dev/null <"${java%/bin/java}/release" | cut -d ' ' -f 1).jsa
@@ -18,7 +23,7 @@ archive_of() {
 }
 
 create_all_archives() {
-    for kind in voter client tls; do
+    for kind in voter client tls $(! has_aot_cache || echo aot); do
         create_archive "$kind" || true
         [ -s "$(archive_of "$kind")" ] || die "cannot create $(archive_of "$kind"); agents start without it, only slower"
     done
@@ -53,6 +58,12 @@ create_archive() {
 }
 
 dump_archive() {
+    if [ "$1" = aot ]; then
+        run_java -XX:TieredStopAtLevel=4 -XX:AOTMode=record "-XX:AOTConfiguration=$scratch/profiles" \
+            dev.rollcall.agent.AppCdsTraining aot "$scratch/aot" || return
+        run_java -XX:AOTMode=create "-XX:AOTConfiguration=$scratch/profiles" "-XX:AOTCache=$scratch/classes.jsa"
+        return
+    fi
     train "$1" || return
     [ "$1" != tls ] || train client || return # both roles use this archive
     # Newer JDKs number the classes of each list.

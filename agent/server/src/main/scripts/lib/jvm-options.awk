@@ -77,6 +77,8 @@ END {
         if (voter && names !~ /NewSize|NewRatio/) add("NewSize=5m MaxNewSize=" size(max(8, min(heap / 6, 144))))
         # A full endpoint table must fit into the old generation. Otherwise each collection is a full one.
         if (!voter && heap <= 80 && names !~ /NewSize|NewRatio/) add("MaxNewSize=" size(max(4, heap / 7)))
+        # The young generation of an idle client agent is a tenth of its private memory.
+        if (!voter && names !~ /NewSize|NewRatio/) add("NewRatio=3")
         # A load caches each log entry, event and value for about a second. Survivor spaces with room for them keep this
         # garbage out of the old generation. A small heap has no room to spare for them.
         if (voter && heap >= 64) add("SurvivorRatio=3 TargetSurvivorRatio=90 MaxTenuringThreshold=2")
@@ -88,12 +90,24 @@ END {
     # The memory of C2 grows with the size of a compilation.
     if (small) add("MaxNodeLimit=10000 NodeLimitFudgeFactor=500")
     if (small && names !~ /Code(Cache|Heap)/) add("ReservedCodeCacheSize=32m")
-    # A start runs most methods a few hundred times. Compiling them all would take a quarter of its CPU time. A voter
-    # delays only the first tier: with later optimizations, a put would need a tenth more CPU time.
-    if (voter) {
-        add("Tier3InvocationThreshold=800 Tier3MinInvocationThreshold=400 Tier3CompileThreshold=8000 Tier3BackEdgeThreshold=240000")
-    } else {
-        add("CompileThresholdScaling=4")
+    # Most agents never get warm, so their code leaves the interpreter early. A client agent uses the expensive C2 only for hot
+    # code. A voter does not delay it: a put would need a tenth to a fifth more CPU time.
+    if (names !~ /Tier[0-4]|CompileThreshold/) {
+        add("Tier3LoadFeedback=1000 Tier3CompileThreshold=4000")
+        if (voter) {
+            add("Tier3InvocationThreshold=250 Tier3MinInvocationThreshold=250")
+        } else {
+            add("Tier0InvokeNotifyFreqLog=6 Tier3InvocationThreshold=180")
+            add("Tier4InvocationThreshold=15000 Tier4MinInvocationThreshold=2400 Tier4CompileThreshold=40000")
+            # A start runs the JDK's methods a few hundred times, and their code would take 2 MiB. This is a single pattern,
+            # because the JVM matches it for each queued method.
+            printf " -XX:CompileCommand=quiet -XX:CompileCommand=CompileThresholdScaling,j*::*,8.0"
+        }
+    }
+    # Code of C1 that collects a smaller profile is faster. The compilations of C2 get larger, for which a small agent has no room.
+    if (!voter && !small) {
+        printf " -XX:+UnlockDiagnosticVMOptions"
+        add("TypeProfileLevel=0 -C1ProfileInlinedCalls -C1ProfileBranches -C1ProfileCheckcasts")
     }
     # With less inlining, C2 needs half of the CPU time and less memory.
     add("FreqInlineSize=80 InlineSmallCode=800")

@@ -1,5 +1,7 @@
 package dev.rollcall.agent;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.channel.GrpcClient;
@@ -9,6 +11,11 @@ import dev.rollcall.agent.tls.CertificateAuthority;
 import dev.rollcall.agent.tls.FullHandshakes;
 import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.agent.tls.TlsSettings;
+import dev.rollcall.storage.api.Compare;
+import dev.rollcall.storage.api.PutRequest;
+import dev.rollcall.storage.api.RangeRequest;
+import dev.rollcall.storage.api.RequestOp;
+import dev.rollcall.storage.api.TxnRequest;
 import io.netty.buffer.ByteBuf;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.ConnectOptions;
@@ -33,6 +40,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +58,9 @@ public final class AppCdsTraining {
     /** From this number of services on, an agent saves them in a journal. */
     private static final int SERVICES = 10;
 
+    private static final int LOAD_CLIENTS = 8;
+    private static final int LOAD_TIMEOUT_S = 15;
+
     /** First argument of the child process that runs the store for a client agent. */
     private static final String STORE = "store";
 
@@ -62,7 +73,8 @@ public final class AppCdsTraining {
     /**
      * Runs the training.
      *
-     * @param args {@code voter}, {@code client} or {@code tls} (a voter with TLS), and a data directory, which the caller deletes
+     * @param args {@code voter}, {@code client}, {@code tls} (a voter with TLS) or {@code aot} (a voter with a load, for the
+     *     profiles of an AOT cache), and a data directory, which the caller deletes
      */
     public static void main(String[] args) throws IOException, InterruptedException {
         if (args[0].equals(STORE)) {
@@ -83,6 +95,7 @@ public final class AppCdsTraining {
                 runUntilReady(tlsFlags(directory, clientPort, peerPort, otherPort), clientPort, dnsPort)
                         && canEncrypt(directory, otherPort)
                         && canEncrypt(directory, peerPort);
+            case "aot" -> runUntilReady(voterFlags, clientPort, dnsPort) && canServeLoad(clientPort);
             default -> runUntilReady(voterFlags, clientPort, dnsPort);
         };
         if (!trained) {
@@ -226,6 +239,80 @@ public final class AppCdsTraining {
             return calls.responses.await(2L * READ_TIMEOUT_MS, TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException e) {
             return false;
+        }
+    }
+
+    private static boolean canServeLoad(int port) throws InterruptedException {
+        CountDownLatch finished = new CountDownLatch(LOAD_CLIENTS);
+        try (GrpcClient client = new GrpcClient(1)) {
+            for (int i = 0; i < LOAD_CLIENTS; i++) {
+                GrpcChannel channel =
+                        client.connect(new Endpoint("127.0.0.1", port)).get(READ_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+                channel.eventLoop().execute(new Load(channel, finished));
+            }
+            // On a slow disk, a part of the load has to suffice.
+            var unused = finished.await(LOAD_TIMEOUT_S, TimeUnit.SECONDS);
+            return true;
+        } catch (ExecutionException | TimeoutException e) {
+            return false;
+        }
+    }
+
+    /** Sends puts, ranges and transactions, one after the other. */
+    private static final class Load implements Runnable, ResponseListener {
+        private static final int REQUESTS = 2_000;
+
+        private final GrpcChannel channel;
+        private final CountDownLatch finished;
+        private int sent;
+
+        Load(GrpcChannel channel, CountDownLatch finished) {
+            this.channel = channel;
+            this.finished = finished;
+        }
+
+        @Override
+        public void run() {
+            ByteString key =
+                    ByteString.copyFromUtf8("k" + ThreadLocalRandom.current().nextInt(REQUESTS));
+            PutRequest put = PutRequest.newBuilder()
+                    .setKey(key)
+                    .setValue(ByteString.copyFrom(new byte[256]))
+                    .build();
+            switch (sent++ % 4) {
+                case 0 ->
+                    send(EtcdMethod.RANGE, RangeRequest.newBuilder().setKey(key).build());
+                case 1 ->
+                    send(
+                            EtcdMethod.TXN,
+                            TxnRequest.newBuilder()
+                                    .addCompare(Compare.newBuilder()
+                                            .setKey(key)
+                                            .setTarget(Compare.CompareTarget.MOD)
+                                            .setModRevision(0))
+                                    .addSuccess(RequestOp.newBuilder().setRequestPut(put))
+                                    .addFailure(RequestOp.newBuilder()
+                                            .setRequestRange(
+                                                    RangeRequest.newBuilder().setKey(key)))
+                                    .build());
+                default -> send(EtcdMethod.PUT, put);
+            }
+        }
+
+        private void send(EtcdMethod method, Message request) {
+            channel.unary(method.path(), request.toByteArray(), this);
+        }
+
+        @Override
+        public void onMessage(ByteBuf message) {}
+
+        @Override
+        public void onClose(@Nullable String error) {
+            if (error == null && sent < REQUESTS) {
+                run();
+            } else {
+                finished.countDown();
+            }
         }
     }
 
