@@ -43,9 +43,8 @@ public final class Writes {
     }
 
     private Future<CommandResult> propose(CommandKind kind, byte[] body, CallContext context) {
-        // Read the applied index first. In the other order, entries applied in between would look like a backlog.
-        long applied = info.appliedIndex();
-        if (info.commitIndex() - applied > limits.applyBacklogEntries()) {
+        // Reads the commit index first. In the other order, entries committed in between would look like a backlog.
+        if (info.commitIndex() - info.appliedIndex() > limits.applyBacklogEntries()) {
             return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
         Principal principal = access.principal(context);
