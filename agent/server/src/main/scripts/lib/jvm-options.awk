@@ -79,6 +79,8 @@ END {
         if (!voter && heap <= 80 && names !~ /NewSize|NewRatio/) add("MaxNewSize=" size(max(4, heap / 7)))
         # The young generation of an idle client agent is a tenth of its private memory.
         if (!voter && names !~ /NewSize|NewRatio/) add("NewRatio=3")
+        # Garbage that a full collection leaves in place would enlarge a small heap.
+        if (!voter) add("MarkSweepAlwaysCompactCount=1")
         # A load caches each log entry, event and value for about a second. Survivor spaces with room for them keep this
         # garbage out of the old generation. A small heap has no room to spare for them.
         if (voter && heap >= 64) add("SurvivorRatio=3 TargetSurvivorRatio=90 MaxTenuringThreshold=2")
