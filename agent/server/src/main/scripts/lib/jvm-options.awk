@@ -100,16 +100,11 @@ END {
             add("Tier3InvocationThreshold=250 Tier3MinInvocationThreshold=250")
         } else {
             add("Tier0InvokeNotifyFreqLog=6 Tier3InvocationThreshold=180")
-            add("Tier4InvocationThreshold=15000 Tier4MinInvocationThreshold=2400 Tier4CompileThreshold=40000")
+            add("Tier4InvocationThreshold=15000 Tier4MinInvocationThreshold=2400 Tier4CompileThreshold=40000 TypeProfileLevel=0")
             # A start runs the JDK's methods a few hundred times, and their code would take 2 MiB. This is a single pattern,
             # because the JVM matches it for each queued method.
             printf " -XX:CompileCommand=quiet -XX:CompileCommand=CompileThresholdScaling,j*::*,8.0"
         }
-    }
-    # Code of C1 that collects a smaller profile is faster. The compilations of C2 get larger, for which a small agent has no room.
-    if (!voter && !small) {
-        printf " -XX:+UnlockDiagnosticVMOptions"
-        add("TypeProfileLevel=0 -C1ProfileInlinedCalls -C1ProfileBranches -C1ProfileCheckcasts")
     }
     # With less inlining, C2 needs half of the CPU time and less memory.
     add("FreqInlineSize=80 InlineSmallCode=800")
