@@ -8,8 +8,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "agents",
         description =
-                "Measures what client agents cost the voters. All agents run in one process; each has a service, a"
-                        + " health check and its own endpoint table.",
+                "Measures what client agents cost the voters. All agents run in one process; each has ten instances"
+                        + " and uses ten services.",
         footer = {"", "Example: rollcall bench agents --agents 1000"})
 final class AgentsCommand extends ServersCommand {
     private static final int MAX_AGENTS = 10_000;

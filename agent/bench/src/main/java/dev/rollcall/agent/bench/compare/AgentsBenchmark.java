@@ -1,25 +1,31 @@
 package dev.rollcall.agent.bench.compare;
 
-import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.channel.GrpcClient;
 import dev.rollcall.agent.cli.CommandException;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
+import java.io.Writer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Measures a cluster with many client agents: time until all agents list all instances, processor time and memory of
- * the voters, and propagation time of a change. The agents run in one process, the class {@code AgentFleet} of
- * {@code agent/fleet}.
+ * Measures what many client agents cost the voters, and how soon they learn of changes: during their start, at rest, after all
+ * voters were killed, and while each instance is replaced. The agents run in one process, the class {@code AgentFleet} of {@code
+ * agent/fleet}.
  */
 public final class AgentsBenchmark implements AutoCloseable {
+    /** As in {@code AgentFleet}. */
+    private static final int INSTANCES_PER_AGENT = 10;
+
+    private static final Path MEMORY = Path.of("/dev/shm");
     private static final int WARM_UP = 20;
     /** Longer than the time in which an agent joins several changes of a service. */
     private static final long PAUSE_MS = 100;
@@ -30,6 +36,7 @@ public final class AgentsBenchmark implements AutoCloseable {
     private static final double US_PER_S = 1e6;
 
     private final GrpcClient client = new GrpcClient(1);
+    private final StringBuilder table = new StringBuilder();
     private final Cluster voters;
     private final Path directory;
     private final Consumer<String> log;
@@ -49,68 +56,123 @@ public final class AgentsBenchmark implements AutoCloseable {
     public String run(int agents, int changes, int seconds) throws InterruptedException {
         voters.start();
         double emptyMb = voters.residentMb();
-        Process fleet = startAgents(agents);
-        try (BufferedReader reports = fleet.inputReader(StandardCharsets.US_ASCII)) {
-            log.accept("starting " + agents + " agents");
-            double startUs = voters.cpuUs();
-            long startNanos = System.nanoTime();
-            double startS = (await(reports, "known ") - startNanos) / NANOS_PER_S;
-            startUs = voters.cpuUs() - startUs;
-
-            log.accept("measuring " + seconds + " s without changes");
-            double idleUs = voters.cpuUs();
-            TimeUnit.SECONDS.sleep(seconds);
-            idleUs = voters.cpuUs() - idleUs;
-
-            log.accept("measuring " + changes + " changes");
-            GrpcChannel writer = voters.connect(0);
-            change(writer, reports, 1, WARM_UP);
-            double changeUs = voters.cpuUs();
-            double[] ms = change(writer, reports, 1 + WARM_UP, changes);
-            changeUs = voters.cpuUs() - changeUs;
-            return """
-                    | Agents: %,d, voters: %d | |
-                    |---|---|
-                    | start of the first agent until all know all others | %.1f s |
-                    | CPU of all voters until then | %.1f s |
-                    | CPU of all voters without changes, per second | %.1f ms |
-                    | change until the last agent knows it, p50 | %.1f ms |
-                    | p99 | %.1f ms |
-                    | CPU of all voters per change, with %d ms between changes | %.2f ms |
-                    | memory of a voter | %.0f MB, %.0f MB without agents |
-                    | CPU of the agents' process | %.0f s |
-                    """.formatted(
-                            agents,
-                            voters.size(),
-                            startS,
-                            startUs / US_PER_S,
-                            idleUs / seconds / US_PER_MS,
-                            ms[changes / 2],
-                            ms[changes * 99 / 100],
-                            PAUSE_MS,
-                            changeUs / changes / US_PER_MS,
-                            voters.residentMb(),
-                            emptyMb,
-                            ProcFiles.cpuUs(fleet.pid()) / US_PER_S);
+        // Real agents sync their services to disks of their own.
+        Path data = Directories.create(Files.isWritable(MEMORY) ? MEMORY : directory, "rollcall-agents-");
+        Process process = startAgents(agents, data);
+        try {
+            Fleet fleet = new Fleet(
+                    process.inputReader(StandardCharsets.US_ASCII), process.outputWriter(StandardCharsets.US_ASCII));
+            row("Agents: %,d, instances: %,d, voters: %d", "", agents, agents * INSTANCES_PER_AGENT, voters.size());
+            table.append("|---|---|\n");
+            phase(fleet, "START", "start, until each agent has its lists");
+            rest(seconds);
+            changes(fleet, "CHANGE", "ten agents", changes);
+            changes(fleet, "COMMON", "all agents", Math.max(1, changes / 5));
+            restart(fleet);
+            phase(fleet, "REDEPLOY", "replacement of each instance, until each agent knows it");
+            row("lists that lacked a healthy instance at any time", "%d", fleet.lost);
+            row("memory of a voter at the end, MB", "%.0f; %.0f without agents", voters.residentMb(), emptyMb);
+            row("CPU of the agents' process, s", "%.0f", ProcFiles.cpuUs(process.pid()) / US_PER_S);
+            return table.toString();
         } catch (IOException e) {
             throw new CommandException("the agents failed: " + e.getMessage());
         } finally {
-            fleet.destroyForcibly().onExit().join();
+            process.destroyForcibly().onExit().join();
+            Directories.delete(data);
         }
     }
 
-    private Process startAgents(int agents) {
+    private void row(String what, String figure, Object... values) {
+        String row = String.format(Locale.ROOT, "| " + what + " | " + figure + " |", values);
+        log.accept(row);
+        table.append(row).append('\n');
+    }
+
+    private void phase(Fleet fleet, String command, String what) throws IOException {
+        double beforeUs = voters.cpuUs();
+        row(what + ", s", "%.1f", fleet.run(command) / NANOS_PER_S);
+        row("CPU of all voters for it, s", "%.1f", (voters.cpuUs() - beforeUs) / US_PER_S);
+    }
+
+    /** The JIT compiler first adapts to the rest. */
+    private void rest(int seconds) throws InterruptedException {
+        TimeUnit.SECONDS.sleep(seconds);
+        double beforeUs = voters.cpuUs();
+        TimeUnit.SECONDS.sleep(seconds);
+        row("CPU of all voters at rest, ms per s", "%.0f", (voters.cpuUs() - beforeUs) / seconds / US_PER_MS);
+    }
+
+    private void changes(Fleet fleet, String command, String users, int count)
+            throws IOException, InterruptedException {
+        double[] ms = new double[count];
+        for (int i = -Math.min(WARM_UP, count); i < count; i++) {
+            ms[Math.max(0, i)] = fleet.run(command) / NANOS_PER_MS;
+            TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
+        }
+        Arrays.sort(ms);
+        row(
+                "change of a service that " + users + " use, until the last knows it, p50 and p99 of %d, ms",
+                "%.1f and %.1f",
+                count,
+                ms[count / 2],
+                ms[(count * 99 + 99) / 100 - 1]);
+    }
+
+    private void restart(Fleet fleet) throws IOException, InterruptedException {
+        long killedNanos = System.nanoTime();
+        for (int i = 0; i < voters.size(); i++) {
+            voters.member(i).kill();
+        }
+        for (int i = 0; i < voters.size(); i++) {
+            voters.member(i).awaitExit();
+        }
+        voters.restartEnded();
+        fleet.run("RECOVER");
+        row(
+                "all voters killed and restarted, until all agents are current, s",
+                "%.1f",
+                (System.nanoTime() - killedNanos) / NANOS_PER_S);
+        fleet.run("COMMON");
+    }
+
+    /** The process of the agents. */
+    private static final class Fleet {
+        private final BufferedReader reports;
+        private final Writer commands;
+        private long lost;
+
+        Fleet(BufferedReader reports, Writer commands) {
+            this.reports = reports;
+            this.commands = commands;
+        }
+
+        /** Returns the duration of a command in nanoseconds. */
+        long run(String command) throws IOException {
+            commands.append(command).append('\n').flush();
+            String line = reports.readLine();
+            if (line == null || !line.matches("\\d+ \\d+")) {
+                throw new IOException(line == null ? "their process has ended" : "unexpected output: " + line);
+            }
+            int space = line.indexOf(' ');
+            lost += Long.parseLong(line.substring(space + 1));
+            return Long.parseLong(line.substring(0, space));
+        }
+    }
+
+    private Process startAgents(int agents, Path data) {
         String join = voters.endpoints().stream().map(Object::toString).collect(Collectors.joining(","));
         List<String> command = List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:+UseParallelGC",
+                // A pause of this process would be one of all agents.
+                "-XX:+UseG1GC",
+                "-XX:MaxGCPauseMillis=20",
                 "-XX:MaxRAMPercentage=50",
                 "-cp",
                 System.getProperty("java.class.path") + File.pathSeparator + fleetJar(),
                 "dev.rollcall.agent.AgentFleet",
                 Integer.toString(agents),
                 join,
-                directory.resolve("agents").toString());
+                data.toString());
         try {
             Process fleet = new ProcessBuilder(command)
                     .redirectError(directory.resolve("agents.log").toFile())
@@ -120,30 +182,6 @@ public final class AgentsBenchmark implements AutoCloseable {
         } catch (IOException e) {
             throw new CommandException("cannot start the agents: " + e.getMessage());
         }
-    }
-
-    /** Changes one instance repeatedly. Returns the sorted times until all agents know the change. */
-    private static double[] change(GrpcChannel writer, BufferedReader reports, int first, int count)
-            throws IOException, InterruptedException {
-        double[] ms = new double[count];
-        for (int i = 0; i < count; i++) {
-            int change = first + i;
-            long startNanos = System.nanoTime();
-            InstanceRecords.change(writer, "changed", change);
-            ms[i] = (await(reports, "changed " + change + " ") - startNanos) / NANOS_PER_MS;
-            TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
-        }
-        Arrays.sort(ms);
-        return ms;
-    }
-
-    /** Reads the next report, which must begin with this text, and returns its time. */
-    private static long await(BufferedReader reports, String text) throws IOException {
-        String line = reports.readLine();
-        if (line == null || !line.startsWith(text)) {
-            throw new IOException(line == null ? "their process has ended" : "unexpected output: " + line);
-        }
-        return Long.parseLong(line.substring(text.length()));
     }
 
     @Override
