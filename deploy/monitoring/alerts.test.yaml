@@ -179,6 +179,19 @@ tests:
         eval_time: 7m
         exp_samples: [{ labels: '{alertname="RollcallProtectionActive"}', value: 1 }]
 
+  - name: the registry approaches the capacity of a voter
+    interval: 15s
+    input_series:
+      - { series: 'rollcall_registry_instances{job="rollcall", instance="n1"}', values: '700x15 850x25' }
+      - { series: 'rollcall_registry_capacity_instances{job="rollcall", instance="n1"}', values: '1000x40' }
+      - { series: 'rollcall_registry_instances{job="rollcall", instance="client"}', values: '0x40' }
+      - { series: 'rollcall_registry_capacity_instances{job="rollcall", instance="client"}', values: '0x40' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 3m }
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples: [{ labels: '{alertname="RollcallRegistryNearlyFull", instance="n1"}', value: 1 }]
+
   - name: an agent has too little memory for all records
     interval: 15s
     input_series:

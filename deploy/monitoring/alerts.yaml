@@ -89,6 +89,14 @@ groups:
             services. Check the network and the hosts of their agents; if the instances are really gone, run
             "rollcall services confirm SERVICE".
 
+      - alert: RollcallRegistryNearlyFull
+        expr: rollcall_registry_instances{job="rollcall"} / (rollcall_registry_capacity_instances{job="rollcall"} > 0) >= 0.8
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} holds {{ $value | humanizePercentage }} of the instances that fit into its memory."
+          description: At the limit it refuses new instances. Give the voters more memory, or register fewer or smaller records.
+
       - alert: RollcallListsIncomplete
         expr: rollcall_table_omitted_instances{job="rollcall"} > 0
         for: 1m
