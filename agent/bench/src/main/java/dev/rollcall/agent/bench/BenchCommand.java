@@ -29,7 +29,8 @@ import picocli.CommandLine.Option;
             DnsCommand.class,
             CatalogCommand.class,
             DiscoveryCommand.class,
-            AgentsCommand.class
+            AgentsCommand.class,
+            SidecarCommand.class
         },
         footer = {"", "Example: rollcall bench put --clients 100 --total 100000"})
 public final class BenchCommand implements ExternalCommand {

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.process;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.rollcall.agent.client.Program;
@@ -72,13 +73,20 @@ class BenchIT {
     @Test
     void measuresClientAgents() throws IOException, InterruptedException {
         String output =
-                runWithOwnServers("agents", "--agents", "5", "--nodes", "1", "--changes", "3", "--seconds", "1");
+                runWithOwnServers("agents", "--agents", "12", "--nodes", "1", "--changes", "3", "--seconds", "1");
+        assertTrue(output.contains("| lists that lacked a healthy instance at any time | 0 |"), output);
         assertEquals(
-                8,
+                11,
                 output.lines()
                         .filter(line -> line.matches("\\| [^|]+ \\| \\d[^|]* \\|"))
                         .count(),
                 output);
+    }
+
+    @Test
+    void measuresSidecar() throws IOException, InterruptedException {
+        String output = runWithOwnServers("sidecar", "--instances", "200", "--seconds", "1");
+        assertEquals(3, output.lines().filter(line -> line.contains("| all |")).count(), output);
     }
 
     /** Runs a benchmark that starts its own servers. */

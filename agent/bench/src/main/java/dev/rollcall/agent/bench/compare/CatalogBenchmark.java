@@ -71,7 +71,7 @@ public final class CatalogBenchmark implements AutoCloseable {
         try {
             for (int size : sizes) {
                 log.accept(size + " instances: registering");
-                register(registered, size);
+                register(agent, registered, size);
                 registered = size;
                 awaitInstances(size);
                 if (start.isEmpty()) {
@@ -99,7 +99,8 @@ public final class CatalogBenchmark implements AutoCloseable {
         client.close();
     }
 
-    private void register(int from, int to) throws InterruptedException {
+    /** Puts instances of the services {@code s0}, {@code s1} and so on. */
+    static void register(Cluster agent, int from, int to) throws InterruptedException {
         GrpcChannel channel = agent.connect(0);
         var unused =
                 Calls.all(to - from, i -> Calls.start(channel, EtcdMethod.PUT, put(from + i), PutResponse.parser()));

@@ -30,6 +30,11 @@ final class ProcFiles {
         return status(pid, "VmRSS:") / KIB_PER_MB;
     }
 
+    /** Resident memory without mapped files, in MiB. */
+    static double anonymousMib(long pid) {
+        return status(pid, "RssAnon:") / 1024.0;
+    }
+
     static int threads(long pid) {
         return status(pid, "Threads:");
     }
