@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
 /** The role of an agent without a store: forwards all calls to members. */
 final class ClientRole implements AgentRole {
     private final Vertx vertx;
-    private final AgentConfig config;
     private final Upstream upstream;
     private final Backend backend;
     private final Backend ownBackend;
@@ -41,7 +40,6 @@ final class ClientRole implements AgentRole {
      */
     ClientRole(Vertx vertx, AgentConfig config, List<Endpoint> known, LongPredicate isSelf) {
         this.vertx = vertx;
-        this.config = config;
         ClientOptions options =
                 ClientOptions.DEFAULT.withTls(config.tls().members()).forForwarding();
         this.upstream = new Upstream(vertx, known, options, new Random());
@@ -84,7 +82,7 @@ final class ClientRole implements AgentRole {
 
     @Override
     public void followAddress(Consumer<@Nullable String> listener) {
-        new UpstreamAddress(vertx, upstream, backendAs(config.auth().agent()), listener).start();
+        new UpstreamAddress(vertx, upstream, members::members, listener).start();
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.rollcall.registry.local;
 
 import dev.rollcall.net.store.KeyMirror;
+import dev.rollcall.net.store.RetryQueue;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class InstanceKeys {
     private final EventLoopExecutor loop;
     private final KeyValue store;
+    private final RetryQueue retries;
     private final Runnable onChange;
     private final Runnable onListedAgain;
     private final List<TrackedKey> previousKeys = new ArrayList<>();
@@ -83,16 +85,11 @@ final class InstanceKeys {
     }
 
     /** @param onListedAgain runs after each list but the first, so also after a restore of the store */
-    InstanceKeys(
-            EventLoopExecutor loop,
-            KeyValue store,
-            String service,
-            String id,
-            Runnable onChange,
-            Runnable onListedAgain) {
+    InstanceKeys(Registration.Shared shared, String service, String id, Runnable onChange, Runnable onListedAgain) {
         this.onListedAgain = onListedAgain;
-        this.loop = loop;
-        this.store = store;
+        this.loop = shared.loop();
+        this.store = shared.store();
+        this.retries = shared.retries();
         this.onChange = onChange;
         this.instance = new TrackedKey(InstanceRecord.instanceKey(service, id));
         this.endpoint = new TrackedKey(InstanceRecord.endpointKey(service, id));
@@ -211,7 +208,8 @@ final class InstanceKeys {
             mirror.close();
         }
         assumed = false;
-        mirror = KeyMirror.ofAuditedKeys(loop, StoreSource.ofKeys(store, names()), this::changed, this::listed);
+        mirror = KeyMirror.ofAuditedKeys(loop, StoreSource.ofKeys(store, names()), this::changed, this::listed)
+                .retryingIn(retries);
         return mirror;
     }
 

@@ -96,8 +96,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         this.desired = desired;
         Instance instance = desired.instance(agent);
         this.keys = new InstanceKeys(
-                loop,
-                store,
+                shared,
                 instance.service(),
                 instance.id(),
                 this::reconcile,

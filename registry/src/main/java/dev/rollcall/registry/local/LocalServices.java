@@ -1,5 +1,6 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.net.store.RetryQueue;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.check.Probes;
@@ -84,6 +85,7 @@ public final class LocalServices {
                 store,
                 new SharedLease.Pool(loop, store),
                 new WatchStarts(loop),
+                new RetryQueue(loop),
                 probes,
                 agent,
                 addresses,

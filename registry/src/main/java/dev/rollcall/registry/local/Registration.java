@@ -1,5 +1,6 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.net.store.RetryQueue;
 import dev.rollcall.net.text.PlainText;
 import dev.rollcall.registry.check.HealthChecks;
 import dev.rollcall.registry.check.Probes;
@@ -80,6 +81,7 @@ final class Registration implements InstanceReconciler.Desired {
             KeyValue store,
             SharedLease.Pool leases,
             WatchStarts watchStarts,
+            RetryQueue retries,
             Probes probes,
             AgentIdentity agent,
             HostAddresses addresses,

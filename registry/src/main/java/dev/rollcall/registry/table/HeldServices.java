@@ -1,6 +1,7 @@
 package dev.rollcall.registry.table;
 
 import dev.rollcall.net.store.KeyMirror;
+import dev.rollcall.net.store.RetryQueue;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -36,6 +37,7 @@ final class HeldServices implements Currency {
     private final Table table;
     private final EventLoopExecutor loop;
     private final TableModel model;
+    private final RetryQueue retries;
     private final ServiceUses uses;
     private final Predicate<String> isNeeded;
     private final Runnable namesChanged;
@@ -71,6 +73,7 @@ final class HeldServices implements Currency {
         this.table = table;
         this.loop = table.loop();
         this.model = table.model();
+        this.retries = new RetryQueue(loop);
         this.uses = uses;
         this.isNeeded = isNeeded;
         this.namesChanged = namesChanged;
@@ -262,7 +265,7 @@ final class HeldServices implements Currency {
             this.lasting = lasting;
             boolean known = name.equals(NONE) || model.snapshot().holds(name);
             Currency earlier = known ? currency : new Fixed(false, loop.nanoTime(), null);
-            this.feed = new TableFeed(loop, table.store(), model, name, earlier, this);
+            this.feed = new TableFeed(loop, table.store(), model, name, earlier, this).retryingIn(retries);
         }
 
         boolean isDroppable() {

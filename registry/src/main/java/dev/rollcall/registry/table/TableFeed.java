@@ -2,6 +2,7 @@ package dev.rollcall.registry.table;
 
 import dev.rollcall.net.store.HistoryLostException;
 import dev.rollcall.net.store.KeyMirror;
+import dev.rollcall.net.store.RetryQueue;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -114,6 +115,12 @@ final class TableFeed implements Currency {
     @Override
     public @Nullable Throwable failure() {
         return mirror.failure();
+    }
+
+    /** See {@link KeyMirror#retryingIn}. */
+    TableFeed retryingIn(RetryQueue queue) {
+        mirror.retryingIn(queue);
+        return this;
     }
 
     /** Returns the revision of the last list or change; 0 before the first list. */

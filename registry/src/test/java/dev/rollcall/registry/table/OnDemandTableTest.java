@@ -119,7 +119,7 @@ class OnDemandTableTest {
         start();
         assertFalse(table.snapshot().holdsAll());
         int listings = store.listings();
-        clock.advance(ofMinutes(120));
+        clock.advance(Duration.ofHours(2));
         assertEquals(listings, store.listings());
     }
 
@@ -228,6 +228,22 @@ class OnDemandTableTest {
         IntStream.range(1, 15).forEach(i -> subscribe("s" + i));
         assertEquals(one, callsDuring(ofMinutes(2)));
         assertTrue(table.ageMs() <= HeldServices.PROBE_INTERVAL_MS);
+    }
+
+    @Test
+    void outageCostsOneRetryAtATime() {
+        fill(0, MANY);
+        start(true, Set.of());
+        IntStream.range(0, 15).forEach(i -> subscribe("s" + i));
+        store.down(true);
+        clock.advance(ofMinutes(1));
+        int one = calls;
+        clock.advance(ofMinutes(1));
+        assertTrue(calls - one <= 60, () -> calls - one + " calls");
+
+        store.down(false);
+        clock.advance(ofSeconds(7));
+        assertFalse(table.isOutdated());
     }
 
     @Test

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.process;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.registry.fixture.Await;

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param callTimeoutMs timeout of a unary call without a deadline
  * @param maxMessageBytes maximum size of a response after decompression
  * @param maxCalls maximum number of open calls and streams per endpoint; more are refused
- * @param probeAfterMs time without a response after which an endpoint with pending calls is probed
+ * @param probeAfterMs time without a response after which an endpoint with pending calls is probed. It doubles while only
+ *     probes get responses
  * @param idleProbeAfterMs the same for an endpoint that has only idle streams
  * @param probeTimeoutMs timeout of a probe
  * @param tls certificates for endpoints with TLS; null to trust the authorities of the system

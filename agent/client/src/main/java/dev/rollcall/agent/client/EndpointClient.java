@@ -52,6 +52,7 @@ public final class EndpointClient implements Backend {
     private volatile @Nullable ConnectionGate gate;
     private volatile long lastResponseNanos = System.nanoTime();
     private volatile boolean streamResponseExpected;
+    private volatile long probeAfterMs;
     private long cancellationsSecond;
     private int cancellations;
 
@@ -66,6 +67,7 @@ public final class EndpointClient implements Backend {
         this.endpoint = endpoint;
         this.options = options;
         this.memory = memory;
+        this.probeAfterMs = options.probeAfterMs();
         this.connector = new EndpointConnector(vertx, endpoint, options, memory.windowBytes());
     }
 
@@ -123,7 +125,11 @@ public final class EndpointClient implements Backend {
                     if (cause != null && !alive) {
                         return Future.<Void>failedFuture(cause);
                     }
+                    long waitMs = probeAfterMs;
                     responseReceived();
+                    // Calls wait while there is no leader, when the members have least time for probes of all agents.
+                    probeAfterMs =
+                            pendingCalls.get() > 1 ? Math.min(2 * waitMs, options.idleProbeAfterMs()) : probeAfterMs;
                     return alive || SERVING.equals(status)
                             ? Future.succeededFuture()
                             : Future.failedFuture(new UnsentException("not serving"));
@@ -271,6 +277,7 @@ public final class EndpointClient implements Backend {
     void responseReceived() {
         lastResponseNanos = System.nanoTime();
         streamResponseExpected = false;
+        probeAfterMs = options.probeAfterMs();
     }
 
     /** Records a message on a stream. Most messages expect a response, and a missing renewal response can cost a lease. */
@@ -312,6 +319,6 @@ public final class EndpointClient implements Backend {
     boolean isSilent() {
         long silentMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - lastResponseNanos);
         boolean awaited = pendingCalls.get() > 0 || streamResponseExpected;
-        return silentMs >= (awaited ? options.probeAfterMs() : options.idleProbeAfterMs());
+        return silentMs >= (awaited ? probeAfterMs : options.idleProbeAfterMs());
     }
 }

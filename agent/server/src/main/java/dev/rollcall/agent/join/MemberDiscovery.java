@@ -4,11 +4,15 @@ import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.Upstream;
 import dev.rollcall.agent.net.HostAddress;
+import dev.rollcall.net.Backoff;
 import dev.rollcall.storage.api.Member;
+import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
+import java.util.Random;
 import java.util.function.LongPredicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,6 +30,8 @@ public final class MemberDiscovery {
     private final Backend backend;
     private final StoreGuard guard;
     private final LongPredicate isSelf;
+    private final Backoff retries = new Backoff(10, INTERVAL_MS / 2, new Random());
+    private volatile @Nullable List<Member> last;
 
     /**
      * @param backend reads the member list through {@code upstream}
@@ -43,11 +49,23 @@ public final class MemberDiscovery {
         vertx.runOnContext(v -> refresh());
     }
 
+    /** Returns the member list of the last refresh, or reads it. */
+    public Future<List<Member>> members() {
+        List<Member> known = last;
+        return known == null ? MemberQuery.send(backend) : Future.succeededFuture(known);
+    }
+
     private void refresh() {
         MemberQuery.send(backend)
+                .andThen(members -> last = members.result())
                 .onSuccess(members -> upstream.setMembers(endpoints(members, isLocal())))
                 .onSuccess(guard::review)
-                .onComplete(done -> vertx.setTimer(done.succeeded() ? INTERVAL_MS : RETRY_MS, id -> refresh()));
+                .onComplete(done -> {
+                    if (done.succeeded()) {
+                        retries.reset();
+                    }
+                    vertx.setTimer(done.succeeded() ? INTERVAL_MS : RETRY_MS + retries.nextDelayMs(), id -> refresh());
+                });
     }
 
     /** Whether the current member runs on this host, so that loopback URLs in its member list are valid here. */

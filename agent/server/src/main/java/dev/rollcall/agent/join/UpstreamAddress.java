@@ -1,6 +1,5 @@
 package dev.rollcall.agent.join;
 
-import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.Upstream;
 import dev.rollcall.agent.net.HostAddress;
@@ -14,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,7 +36,7 @@ public final class UpstreamAddress {
 
     private final Vertx vertx;
     private final Upstream upstream;
-    private final Backend backend;
+    private final Supplier<Future<List<Member>>> members;
     private final Consumer<@Nullable String> listener;
     private @Nullable String lastAddress;
     private boolean hasMemberList;
@@ -46,13 +46,17 @@ public final class UpstreamAddress {
     /**
      * Creates a monitor.
      *
-     * @param backend reads the member list through {@code upstream}
+     * @param members returns the member list
      * @param listener called when the address becomes known and whenever it changes; null when it is lost
      */
-    public UpstreamAddress(Vertx vertx, Upstream upstream, Backend backend, Consumer<@Nullable String> listener) {
+    public UpstreamAddress(
+            Vertx vertx,
+            Upstream upstream,
+            Supplier<Future<List<Member>>> members,
+            Consumer<@Nullable String> listener) {
         this.vertx = vertx;
         this.upstream = upstream;
-        this.backend = backend;
+        this.members = members;
         this.listener = listener;
     }
 
@@ -120,7 +124,7 @@ public final class UpstreamAddress {
 
     /** Non-loopback hosts in the member list. */
     private Future<Set<String>> memberHosts() {
-        return MemberQuery.send(backend).map(UpstreamAddress::hosts);
+        return members.get().map(UpstreamAddress::hosts);
     }
 
     private static Set<String> hosts(List<Member> members) {

@@ -26,9 +26,10 @@ import org.jspecify.annotations.Nullable;
  * @param <C> a change of a key
  */
 public final class KeyMirror<C> {
+    static final long FIRST_BACKOFF_MS = 50;
+    static final long MAX_BACKOFF_MS = 3_000;
+
     private static final long CALL_TIMEOUT_MS = 10_000;
-    private static final long FIRST_BACKOFF_MS = 50;
-    private static final long MAX_BACKOFF_MS = 3_000;
     private static final long STABLE_WATCH_MS = 10_000;
     private static final long RELIST_INTERVAL_MS = 60_000;
     private static final long PROBE_INTERVAL_MS = 5_000;
@@ -109,6 +110,7 @@ public final class KeyMirror<C> {
     private Fingerprint fingerprint = new Fingerprint(0, Long.MAX_VALUE);
     private KeySource.@Nullable Watch watch;
     private @Nullable Awaited awaited;
+    private @Nullable RetryQueue retries;
     /** Increased to ignore all pending results, events and timers. */
     private long attempt;
 
@@ -191,8 +193,25 @@ public final class KeyMirror<C> {
         return mirror;
     }
 
+    /** Makes the mirror wait for its turn after a failure. Returns this mirror. */
+    public KeyMirror<C> retryingIn(RetryQueue queue) {
+        retries = queue;
+        return this;
+    }
+
     /** Starts the mirror. If it is running, it lists the keys again at once. */
     public void start() {
+        leaveQueue();
+        restart();
+    }
+
+    private void leaveQueue() {
+        if (retries != null) {
+            retries.leave(this);
+        }
+    }
+
+    private void restart() {
         if (closed) {
             return;
         }
@@ -239,6 +258,7 @@ public final class KeyMirror<C> {
 
     public void close() {
         closed = true;
+        leaveQueue();
         abandon();
     }
 
@@ -293,7 +313,7 @@ public final class KeyMirror<C> {
 
     private void resume() {
         if (mode == Mode.KEYS || mode == Mode.AUDITED_KEYS || revision == 0) {
-            start();
+            restart();
         } else if (mode == Mode.PART) {
             resumeIfUnchanged();
         } else {
@@ -326,7 +346,7 @@ public final class KeyMirror<C> {
             failure = null;
             boolean identified = storeId != 0 && storeId == sample.storeId();
             if (isRange() && (sample.keys() == Sample.UNKNOWN || (fingerprint.isBlind() && !identified))) {
-                start();
+                restart();
             } else {
                 watch(false);
             }
@@ -374,6 +394,9 @@ public final class KeyMirror<C> {
         boolean identified = storeId != 0 && storeId == sampledId;
         storeId = sampledId;
         verified = true;
+        if (retries != null) {
+            retries.succeeded(this);
+        }
         failure = null;
         openedNanos = loop.nanoTime();
         progressNanos = openedNanos;
@@ -511,7 +534,11 @@ public final class KeyMirror<C> {
     private void failed(Throwable cause, boolean reported) {
         abandon();
         failure = reported ? cause : null;
-        schedule(backoff.nextDelayMs(), this::resume);
+        RetryQueue queue = retries;
+        if (queue != null) {
+            queue.failed(this);
+        }
+        schedule(backoff.nextDelayMs(), queue == null ? this::resume : () -> queue.add(this, this::resume));
         if (cause instanceof HistoryLostException) {
             revision = 0;
             if (mode == Mode.CHANGES) {
