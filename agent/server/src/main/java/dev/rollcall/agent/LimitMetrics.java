@@ -113,11 +113,8 @@ final class LimitMetrics {
         metrics.gauge(
                 "rollcall_table_holds_all",
                 "1 if this agent holds all services, 0 if it holds those in use.",
-                () -> table.snapshot().holdsAll() ? 1 : 0);
-        metrics.gauge(
-                "rollcall_table_services",
-                "Services that this agent holds.",
-                () -> table.snapshot().heldServices());
+                () -> table.holdsAll() ? 1 : 0);
+        metrics.gauge("rollcall_table_services", "Services that this agent holds.", table::heldServices);
         metrics.gauge(
                 "rollcall_table_omitted_instances",
                 "Instances that are missing in the lists of this agent because of that limit.",

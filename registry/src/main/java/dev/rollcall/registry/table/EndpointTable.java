@@ -218,6 +218,16 @@ public final class EndpointTable implements Lookup {
         return new InstancePages(loop.onCallersLoop(), store, candidates);
     }
 
+    /** See {@link TableSnapshot#holdsAll}. Thread-safe. */
+    public boolean holdsAll() {
+        return snapshot().holdsAll();
+    }
+
+    /** See {@link TableSnapshot#heldServices}. Thread-safe. */
+    public int heldServices() {
+        return snapshot().heldServices();
+    }
+
     /** Whether the store is known to have instances. Thread-safe. */
     public boolean knowsInstances() {
         TableSnapshot snapshot = snapshot();

@@ -109,6 +109,7 @@ class HistoryTest {
         store.compact();
         Await.value(idle.stop());
         start("b");
+        Await.until("the recorder watches the instances", () -> store.openWatches() == 2);
         Records.put(store, "orders", "o2");
         awaitEvents("orders", "registered", "critical", "registered");
         assertEquals(false, read("orders").events().get(0).late());

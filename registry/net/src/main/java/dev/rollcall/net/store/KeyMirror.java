@@ -535,7 +535,10 @@ public final class KeyMirror<C> {
         abandon();
         failure = reported ? cause : null;
         RetryQueue queue = retries;
-        if (queue != null) {
+        if (queue != null && cause instanceof HistoryLostException) {
+            // The store has responded.
+            queue.succeeded(this);
+        } else if (queue != null) {
             queue.failed(this);
         }
         schedule(backoff.nextDelayMs(), queue == null ? this::resume : () -> queue.add(this, this::resume));

@@ -14,7 +14,6 @@ import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.ServiceView;
-import dev.rollcall.registry.table.TableSnapshot;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -175,12 +174,11 @@ final class ResponseBodies {
                                 .put("instances", catalog.instances())
                                 .put("bytes", catalog.bytes())
                                 .put("problem", catalog.problem()));
-        TableSnapshot snapshot = table.snapshot();
         head.put(
                 "table",
                 new JsonObject()
-                        .put("holds", snapshot.holdsAll() ? "all" : "used")
-                        .put("services", snapshot.heldServices())
+                        .put("holds", table.holdsAll() ? "all" : "used")
+                        .put("services", table.heldServices())
                         .put("bytes", table.heapBytes())
                         .put("limitBytes", table.maxBytes()));
         if (agent.holdsStore().getAsBoolean()) {
