@@ -10,6 +10,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
@@ -43,8 +44,13 @@ final class SavedNames {
 
     private static Set<String> read(Path file) {
         try (InputStream in = Files.newInputStream(file)) {
-            return new String(in.readNBytes(MAX_BYTES), StandardCharsets.UTF_8)
+            List<String> lines = new String(in.readNBytes(MAX_BYTES), StandardCharsets.UTF_8)
                     .lines()
+                    .toList();
+            if (!lines.stream().allMatch(DnsLabel::isLegal)) {
+                LOG.warn("ignoring the lines of {} that are no service names", file);
+            }
+            return lines.stream()
                     .filter(DnsLabel::isLegal)
                     .limit(HeldServices.MAX_SERVICES)
                     .collect(Collectors.toSet());

@@ -73,9 +73,9 @@ public final class TableSnapshot {
                 .toList();
     }
 
-    /** Returns the number of services in memory, including some without instances. */
+    /** Returns the number of services with instances, or of those that are held singly. */
     public int heldServices() {
-        return views.size() - (views.containsKey(HeldServices.NONE) ? 1 : 0);
+        return whole ? services().size() : views.size() - (views.containsKey(HeldServices.NONE) ? 1 : 0);
     }
 
     /** Returns a service; without instances if it is unknown, deregistered or not held. */

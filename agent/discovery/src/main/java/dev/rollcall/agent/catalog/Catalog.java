@@ -3,6 +3,7 @@ package dev.rollcall.agent.catalog;
 import dev.rollcall.agent.catalog.CatalogStatus.State;
 import dev.rollcall.agent.catalog.filter.Expression;
 import dev.rollcall.agent.catalog.filter.Filter;
+import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.registry.dns.DnsCatalog;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
@@ -144,8 +145,13 @@ public final class Catalog {
             return Future.failedFuture(new Lookup.NotLoadedException());
         }
         TableSnapshot snapshot = table.snapshot();
-        return snapshot.holdsAll()
-                ? Future.succeededFuture(selections.of(snapshot))
+        if (snapshot.holdsAll()) {
+            return Future.succeededFuture(selections.of(snapshot));
+        }
+        String outage = table.storeFailure();
+        return outage != null
+                ? Future.failedFuture(new CatalogException(
+                        "this agent does not hold all services, and cannot read them (" + outage + "): try again"))
                 : table.versionOfAll().map(version -> new Selection(List.of(), version, false, true));
     }
 
@@ -157,17 +163,23 @@ public final class Catalog {
     /** Returns the handler of a query over all services: a voter answers it if this agent does not hold them. */
     public Handler<RoutingContext> orVoter(Handler<RoutingContext> handler) {
         return context -> {
-            if (isLocal()) {
+            Throwable error = table.storeError();
+            if (isLocal() || (error != null && StoreErrors.isDenied(error))) {
                 handler.handle(context);
             } else {
-                forwarding.handle(context, handler);
+                forwarding.handle(context, table.isOutdated(), handler);
             }
         };
     }
 
     /** Lets a reader have the pages of all instances in the store, until its future completes. Few run at the same time. */
-    public <T> Future<T> scan(Function<InstancePages, Future<T>> reader) {
-        return scans.run(() -> reader.apply(table.pages(stored -> true)));
+    public <T> Future<T> scan(RoutingContext context, Function<InstancePages, Future<T>> reader) {
+        return scans.run(context.response()::closed, () -> reader.apply(table.pages(stored -> true)));
+    }
+
+    /** Whether other readers wait for a {@link #scan}, so that a stalled client has to be disconnected. */
+    public boolean isContended() {
+        return scans.isContended();
     }
 
     /**
@@ -176,7 +188,7 @@ public final class Catalog {
      * @param candidates see {@link EndpointTable#pages}
      */
     public Future<Void> forEach(Predicate<String> candidates, Consumer<List<ServiceView>> receiver) {
-        return scans.run(() -> {
+        return scans.run(() -> false, () -> {
             Promise<Void> read = Promise.promise();
             forEach(table.pages(candidates), receiver, read);
             return read.future();
@@ -237,7 +249,12 @@ public final class Catalog {
         return new DnsCatalog() {
             @Override
             public Future<List<Instance>> at(String address) {
-                return isLocal() ? local.at(address) : search(new InstanceSearch(InstanceSearch.By.ADDRESS, address));
+                if (isLocal() || table.isOutdated()) {
+                    return local.at(address);
+                }
+                return search(new InstanceSearch(InstanceSearch.By.ADDRESS, address))
+                        .otherwise(List.of())
+                        .compose(found -> found.isEmpty() ? local.at(address) : Future.succeededFuture(found));
             }
 
             @Override

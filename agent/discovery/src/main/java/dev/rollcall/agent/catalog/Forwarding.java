@@ -22,7 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Passes queries over all services to a voter, and its responses to the client as fast as that reads them. Thread-safe. */
 final class Forwarding {
-    private static final long TIMEOUT_MS = 30_000;
+    private static final long TIMEOUT_MS = 10_000;
+    /** A voter without a quorum still responds at once. */
+    private static final long OUTAGE_TIMEOUT_MS = 1_000;
     /** Longer than any blocking query. */
     private static final long BLOCKING_TIMEOUT_MS = 11 * 60_000;
 
@@ -36,7 +38,7 @@ final class Forwarding {
     }
 
     /** @param withoutVoter handles the request if no voter does */
-    void handle(RoutingContext context, Handler<RoutingContext> withoutVoter) {
+    void handle(RoutingContext context, boolean outage, Handler<RoutingContext> withoutVoter) {
         if (open.incrementAndGet() > voter.maxRequests()) {
             open.decrementAndGet();
             throw new RejectedException(
@@ -47,7 +49,8 @@ final class Forwarding {
         HttpServerRequest request = context.request();
         MultiMap headers = MultiMap.caseInsensitiveMultiMap()
                 .add(HttpHeaders.ACCEPT.toString(), request.headers().getAll(HttpHeaders.ACCEPT));
-        long timeoutMs = request.params().contains("index") ? BLOCKING_TIMEOUT_MS : TIMEOUT_MS;
+        long timeoutMs =
+                request.params().contains("index") ? BLOCKING_TIMEOUT_MS : outage ? OUTAGE_TIMEOUT_MS : TIMEOUT_MS;
         voter.send(
                         request.method(),
                         uri(request),

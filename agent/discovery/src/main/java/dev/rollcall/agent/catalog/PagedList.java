@@ -38,10 +38,12 @@ public record PagedList<T>(
             context.response().end();
             return;
         }
-        catalog.scan(pages -> {
+        catalog.scan(context, pages -> {
                     Parts parts = parts(pages);
                     return PartStream.send(
-                            context, () -> false, stream -> parts.next(part -> stream.write(part, !parts.hasNext())));
+                            context,
+                            catalog::isContended,
+                            stream -> parts.next(part -> stream.write(part, !parts.hasNext())));
                 })
                 .onFailure(cause -> {
                     if (!context.response().headWritten()) {

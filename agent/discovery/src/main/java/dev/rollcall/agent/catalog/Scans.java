@@ -5,7 +5,9 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Queue;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** Limits the queries that read all instances from the store, because each holds a page. Others wait. Thread-safe. */
@@ -17,51 +19,61 @@ final class Scans {
     private static final long MAX_WAIT_MS = 30_000;
 
     private final Vertx vertx;
-    private final Queue<Runnable> waiting = new ArrayDeque<>();
+    private final Queue<Waiting> waiting = new ArrayDeque<>();
     private long free;
+
+    private record Waiting(Context caller, BooleanSupplier abandoned, Promise<Void> turn) {}
 
     Scans(Vertx vertx, long maxBytes) {
         this.vertx = vertx;
         this.free = Math.max(2, Math.min(MAX_RUNNING, maxBytes / SCAN_BYTES));
     }
 
-    /** Runs a scan on the caller's event loop. Fails with a {@link CatalogException} if there are too many. */
-    <T> Future<T> run(Supplier<Future<T>> scan) {
-        return acquire()
+    /**
+     * Runs a scan on the caller's event loop. Fails with a {@link CatalogException} if there are too many.
+     *
+     * @param abandoned whether its client is gone
+     */
+    <T> Future<T> run(BooleanSupplier abandoned, Supplier<Future<T>> scan) {
+        return acquire(abandoned)
                 .compose(turn ->
                         Future.succeededFuture().compose(start -> scan.get()).andThen(ended -> release()));
     }
 
-    private synchronized Future<Void> acquire() {
+    /** Whether scans wait for their turn. */
+    synchronized boolean isContended() {
+        return !waiting.isEmpty();
+    }
+
+    private synchronized Future<Void> acquire(BooleanSupplier abandoned) {
         if (free > 0) {
             free--;
             return Future.succeededFuture();
         }
+        List.copyOf(waiting).stream()
+                .filter(other -> other.abandoned().getAsBoolean())
+                .forEach(this::withdraw);
         if (waiting.size() >= Catalog.MAX_QUERIES) {
             return Future.failedFuture(busy());
         }
-        Context caller = vertx.getOrCreateContext();
-        Promise<Void> turn = Promise.promise();
-        Runnable start = () -> caller.runOnContext(task -> turn.complete());
-        waiting.add(start);
-        long timer = vertx.setTimer(MAX_WAIT_MS, id -> {
-            if (withdraw(start)) {
-                turn.fail(busy());
-            }
-        });
-        return turn.future().andThen(ended -> vertx.cancelTimer(timer));
+        Waiting scan = new Waiting(vertx.getOrCreateContext(), abandoned, Promise.promise());
+        waiting.add(scan);
+        long timer = vertx.setTimer(MAX_WAIT_MS, id -> withdraw(scan));
+        return scan.turn().future().andThen(ended -> vertx.cancelTimer(timer));
     }
 
-    private synchronized boolean withdraw(Runnable start) {
-        return waiting.remove(start);
+    private synchronized void withdraw(Waiting scan) {
+        if (waiting.remove(scan)) {
+            scan.caller().runOnContext(task -> scan.turn().fail(busy()));
+        }
     }
 
     private synchronized void release() {
-        Runnable next = waiting.poll();
+        Waiting next = waiting.poll();
         if (next == null) {
             free++;
         } else {
-            next.run();
+            next.caller().runOnContext(task -> next.turn().complete());
         }
     }
 

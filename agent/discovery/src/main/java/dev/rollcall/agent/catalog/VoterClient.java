@@ -85,9 +85,10 @@ public final class VoterClient {
                     request.reset();
                 }
             });
-            onSent.accept(request);
+            // Its response fails, too.
+            onSent.accept(request.exceptionHandler(cause -> {}));
             return request.send().onFailure(cause -> vertx.cancelTimer(timer)).map(response -> {
-                response.pause().end().onComplete(ended -> vertx.cancelTimer(timer));
+                response.exceptionHandler(cause -> {}).pause().end().onComplete(ended -> vertx.cancelTimer(timer));
                 if (response.statusCode() == 404 || response.statusCode() == 421) {
                     missing.put(search, System.nanoTime());
                     response.resume();

@@ -19,10 +19,14 @@ import io.vertx.core.Vertx;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -44,7 +48,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Client agents beside a registry that they do not hold, and voters at their capacity. */
-@LongTest(seconds = 70)
+@LongTest(seconds = 90)
 @Timeout(300)
 @SuppressWarnings("NullAway.Init")
 class LargeRegistryIT {
@@ -128,7 +132,7 @@ class LargeRegistryIT {
     void sidecarOutlastsAGrowingRegistryARestartAndAnOutage() throws Exception {
         AgentProcess voter = voter("-Xmx256m");
         put(0, 100, i -> "s" + i / 10);
-        Client client = client("small", "--hold-services=s3");
+        Client client = client("small", "--hold-services=s3,My_App");
         assertEquals("all", client.table().getString("holds"));
         Iterator<String> events = events(client, "/v1/services/s2");
         assertEquals(10, next(events).getJsonArray("endpoints").size());
@@ -151,12 +155,16 @@ class LargeRegistryIT {
         Await.until("the names are saved", () -> Files.readAllLines(names).containsAll(List.of("s2000", "none")));
         client.process().kill();
         client.process().start();
-        Await.until("the table is loaded", () -> client.table().getInteger("services") == 5);
+        Await.until("the table is loaded", () -> client.table().getInteger("services") == 6);
         voter.kill();
         for (String held : List.of("s1", "s3", "s2000")) {
             assertEquals(10, client.endpoints(held));
         }
         assertTrue(client.dig("s4").contains("SERVFAIL"));
+        assertTrue(client.monitor()
+                .get("/resolve?name=12.0.0.10.in-addr.arpa.&type=PTR")
+                .body()
+                .contains("i12.s1."));
         for (String path :
                 List.of("/v1/services/s4", "/v1/health/service/s4", "/v1/services", "/v1/catalog/services")) {
             assertEquals(503, client.monitor().get(path).statusCode(), path);
@@ -206,6 +214,29 @@ class LargeRegistryIT {
         String session = "{\"ServiceChecks\":[{\"ID\":\"service:fresh\"}]}";
         assertEquals(200, send(part.monitor(), "/v1/session/create", session).statusCode());
         assertFalse(part.process().log().contains("ERROR"), part.process()::log);
+    }
+
+    @Test
+    void stalledReadersGiveWayToOthers() throws Exception {
+        RealEtcd etcd = RealEtcd.assume(directory);
+        opened.add(etcd);
+        connect(etcd.port());
+        put(0, 25_000, i -> "s" + i / 10);
+        Client client = client("small");
+        for (int i = 0; i < 2; i++) {
+            Socket stalled = new Socket();
+            opened.add(stalled);
+            stalled.setReceiveBufferSize(1_024);
+            stalled.connect(new InetSocketAddress(
+                    InetAddress.getLoopbackAddress(), client.monitor().port()));
+            stalled.getOutputStream()
+                    .write("GET /v1/instances HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+            assertEquals('H', stalled.getInputStream().read());
+        }
+        HttpResponse<String> other =
+                http.send(to(client.monitor(), "/v1/services").build(), HttpResponse.BodyHandlers.ofString());
+        assertEquals(
+                2_500, new JsonObject(other.body()).getJsonArray("services").size());
     }
 
     @Test

@@ -228,7 +228,8 @@ public final class DiscoveryRoutes {
             throw new RejectedException(400, "give exactly one parameter: address, agent or tag");
         }
         catalog.search(searches.get(0))
-                .onSuccess(found -> send(context, lists, ResponseBodies.found(found), false))
+                .onSuccess(found -> send(
+                        context, lists, ResponseBodies.found(found), catalog.isLocal() && isIncomplete(catalog.all())))
                 .onFailure(context::fail);
     }
 

@@ -16,7 +16,7 @@ import dev.rollcall.agent.member.api.MemberConfig.AutoCompaction;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.net.text.HostNames;
 import dev.rollcall.net.text.TextFile;
-import dev.rollcall.registry.model.DnsLabel;
+import dev.rollcall.registry.dns.DerivedLabel;
 import dev.rollcall.registry.model.ServiceDefinition;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -164,14 +164,15 @@ public final class ConfigLoader {
                 settings.bool(Flag.HOLD_USED_ONLY, false));
     }
 
+    /** Accepts the names that clients of Consul register, such as {@code my_app}. */
     private static Set<String> serviceNames(String text) throws ConfigException {
         List<String> names = Values.list(text);
         for (String name : names) {
-            if (!DnsLabel.isLegal(name)) {
+            if (!name.matches("[A-Za-z0-9][\\w.-]*")) {
                 throw new ConfigException(HostNames.noLabel("service name", name));
             }
         }
-        return Set.copyOf(names);
+        return Set.copyOf(names.stream().map(DerivedLabel::of).toList());
     }
 
     /** Consul clients use the name in DNS names, so the same characters are valid. */
