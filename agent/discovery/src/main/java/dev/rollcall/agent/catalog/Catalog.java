@@ -8,7 +8,6 @@ import dev.rollcall.registry.dns.DnsCatalog;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.EndpointTable;
-import dev.rollcall.registry.table.InstancePages;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.SnapshotIndex;
@@ -16,7 +15,6 @@ import dev.rollcall.registry.table.Subscription;
 import dev.rollcall.registry.table.TableSnapshot;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.WorkerExecutor;
 import io.vertx.ext.web.RoutingContext;
@@ -29,9 +27,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -125,9 +121,9 @@ public final class Catalog {
             Supplier<@Nullable String> memoryCheck,
             Supplier<InstanceIndex> factory,
             VoterClient voter) {
-        this.scans = new Scans(vertx, limits.maxInstances() * INSTANCE_BYTES);
+        this.scans = new Scans(vertx, table, limits.maxInstances() * INSTANCE_BYTES);
         this.forwarding = new Forwarding(voter);
-        this.searches = new RemoteSearches(new EventLoopExecutor(vertx), this, voter);
+        this.searches = new RemoteSearches(new EventLoopExecutor(vertx), scans, voter);
         this.vertx = vertx;
         this.table = table;
         this.enabled = enabled;
@@ -172,49 +168,9 @@ public final class Catalog {
         };
     }
 
-    /** Lets a reader have the pages of all instances in the store, until its future completes. Few run at the same time. */
-    public <T> Future<T> scan(RoutingContext context, Function<InstancePages, Future<T>> reader) {
-        return scans.run(context.response()::closed, () -> reader.apply(table.pages(stored -> true)));
-    }
-
-    /** Whether other readers wait for a {@link #scan}, so that a stalled client has to be disconnected. */
-    public boolean isContended() {
-        return scans.isContended();
-    }
-
-    /**
-     * Passes all pages of a {@link #scan} to a receiver, which has to {@link #requireRoom} for what it keeps.
-     *
-     * @param candidates see {@link EndpointTable#pages}
-     */
-    public Future<Void> forEach(Predicate<String> candidates, Consumer<List<ServiceView>> receiver) {
-        return scans.run(() -> false, () -> {
-            Promise<Void> read = Promise.promise();
-            forEach(table.pages(candidates), receiver, read);
-            return read.future();
-        });
-    }
-
-    private static void forEach(InstancePages pages, Consumer<List<ServiceView>> receiver, Promise<Void> read) {
-        if (!pages.hasNext()) {
-            read.complete();
-            return;
-        }
-        pages.next()
-                .map(page -> {
-                    receiver.accept(page);
-                    return true;
-                })
-                .onComplete(received -> forEach(pages, receiver, read), read::fail);
-    }
-
-    /** @throws CatalogException if the result of a scan may not have this size */
-    public void requireRoom(long bytes) {
-        long limit = limits.maxInstances() * INSTANCE_BYTES;
-        if (bytes > limit) {
-            throw new CatalogException("the result is larger than the " + limit
-                    + " bytes that this agent has for it: ask an agent with more memory");
-        }
+    /** Returns the readers of the store, for a {@link Selection#paged} result. */
+    public Scans scans() {
+        return scans;
     }
 
     /** Finds the first matches among all instances. */

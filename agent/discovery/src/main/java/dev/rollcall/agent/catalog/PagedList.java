@@ -17,7 +17,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A JSON list that is made from the pages of a {@link Catalog#scan}. The next page is read when the client has the last one.
+ * A JSON list that is made from the pages of {@link Scans}. The next page is read when the client has the last one.
  *
  * @param elements returns the elements for a page
  * @param join combines the last element of a page with the first of the next, because a service can be on both; returns null if
@@ -33,16 +33,16 @@ public record PagedList<T>(
     }
 
     /** Sends the list as the body of a response, whose headers are set. */
-    public void send(RoutingContext context, Catalog catalog) {
+    public void send(RoutingContext context, Scans scans) {
         if (context.request().method().equals(HttpMethod.HEAD)) {
             context.response().end();
             return;
         }
-        catalog.scan(context, pages -> {
+        scans.read(context, pages -> {
                     Parts parts = parts(pages);
                     return PartStream.send(
                             context,
-                            catalog::isContended,
+                            scans::isContended,
                             stream -> parts.next(part -> stream.write(part, !parts.hasNext())));
                 })
                 .onFailure(cause -> {

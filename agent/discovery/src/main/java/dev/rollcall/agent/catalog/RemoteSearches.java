@@ -31,7 +31,7 @@ final class RemoteSearches {
     private static final int ANSWER_BYTES = 200;
 
     private final EventLoopExecutor loop;
-    private final Catalog catalog;
+    private final Scans scans;
     private final VoterClient voter;
     private final Map<InstanceSearch, Promise<List<Instance>>> waiting = new LinkedHashMap<>();
     private final Map<InstanceSearch, Answer> kept = new HashMap<>();
@@ -41,9 +41,9 @@ final class RemoteSearches {
 
     private record Answer(List<Instance> instances, long untilNanos) {}
 
-    RemoteSearches(EventLoopExecutor loop, Catalog catalog, VoterClient voter) {
+    RemoteSearches(EventLoopExecutor loop, Scans scans, VoterClient voter) {
         this.loop = loop;
-        this.catalog = catalog;
+        this.scans = scans;
         this.voter = voter;
     }
 
@@ -131,9 +131,9 @@ final class RemoteSearches {
     private Future<Map<InstanceSearch, List<Instance>>> scan(List<InstanceSearch> searches) {
         Map<InstanceSearch, InstanceSearch.Matches> matches = new HashMap<>();
         searches.forEach(search -> matches.put(search, search.new Matches()));
-        return catalog.forEach(stored -> searches.stream().anyMatch(search -> search.mayMatch(stored)), page -> {
+        return scans.forEach(stored -> searches.stream().anyMatch(search -> search.mayMatch(stored)), page -> {
                     matches.values().forEach(some -> some.add(page));
-                    catalog.requireRoom(matches.values().stream()
+                    scans.requireRoom(matches.values().stream()
                             .mapToLong(some -> some.bytes)
                             .sum());
                 })

@@ -1,17 +1,24 @@
 package dev.rollcall.agent.catalog;
 
+import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.InstancePages;
+import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.vertx.ext.web.RoutingContext;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** Limits the queries that read all instances from the store, because each holds a page. Others wait. Thread-safe. */
-final class Scans {
+/** Reads all instances from the store, page by page. Each scan holds a page, so few run at a time. Thread-safe. */
+public final class Scans {
     /** A page as a message, as text and decoded, and the part of the response that is made from it. */
     private static final long SCAN_BYTES = 2 << 20;
 
@@ -19,14 +26,58 @@ final class Scans {
     private static final long MAX_WAIT_MS = 30_000;
 
     private final Vertx vertx;
+    private final EndpointTable table;
+    private final long maxBytes;
     private final Queue<Waiting> waiting = new ArrayDeque<>();
     private long free;
 
     private record Waiting(Context caller, BooleanSupplier abandoned, Promise<Void> turn) {}
 
-    Scans(Vertx vertx, long maxBytes) {
+    /** @param maxBytes limit of the pages of all scans, and of the result of one */
+    Scans(Vertx vertx, EndpointTable table, long maxBytes) {
+        this.table = table;
+        this.maxBytes = maxBytes;
         this.vertx = vertx;
         this.free = Math.max(2, Math.min(MAX_RUNNING, maxBytes / SCAN_BYTES));
+    }
+
+    /** Lets a reader have the pages for a request, until its future completes. */
+    public <T> Future<T> read(RoutingContext context, Function<InstancePages, Future<T>> reader) {
+        return run(context.response()::closed, () -> reader.apply(table.pages(stored -> true)));
+    }
+
+    /**
+     * Passes all pages to a receiver, which has to {@link #requireRoom} for what it keeps.
+     *
+     * @param candidates see {@link EndpointTable#pages}
+     */
+    public Future<Void> forEach(Predicate<String> candidates, Consumer<List<ServiceView>> receiver) {
+        return run(() -> false, () -> {
+            Promise<Void> read = Promise.promise();
+            forEach(table.pages(candidates), receiver, read);
+            return read.future();
+        });
+    }
+
+    private static void forEach(InstancePages pages, Consumer<List<ServiceView>> receiver, Promise<Void> read) {
+        if (!pages.hasNext()) {
+            read.complete();
+            return;
+        }
+        pages.next()
+                .map(page -> {
+                    receiver.accept(page);
+                    return true;
+                })
+                .onComplete(received -> forEach(pages, receiver, read), read::fail);
+    }
+
+    /** @throws CatalogException if the result of a scan may not have this size */
+    public void requireRoom(long bytes) {
+        if (bytes > maxBytes) {
+            throw new CatalogException("the result is larger than the " + maxBytes
+                    + " bytes that this agent has for it: ask an agent with more memory");
+        }
     }
 
     /**
@@ -34,14 +85,14 @@ final class Scans {
      *
      * @param abandoned whether its client is gone
      */
-    <T> Future<T> run(BooleanSupplier abandoned, Supplier<Future<T>> scan) {
+    private <T> Future<T> run(BooleanSupplier abandoned, Supplier<Future<T>> scan) {
         return acquire(abandoned)
                 .compose(turn ->
                         Future.succeededFuture().compose(start -> scan.get()).andThen(ended -> release()));
     }
 
-    /** Whether scans wait for their turn. */
-    synchronized boolean isContended() {
+    /** Whether scans wait for their turn, so that a stalled client has to be disconnected. */
+    public synchronized boolean isContended() {
         return !waiting.isEmpty();
     }
 

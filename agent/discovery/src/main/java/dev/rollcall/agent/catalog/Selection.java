@@ -10,7 +10,7 @@ import java.util.List;
  *
  * @param services services with such instances, sorted by name
  * @param paged whether this agent does not hold them, so that {@code services} is empty and they have to be read with {@link
- *     Catalog#scan}
+ *     Catalog#scans}
  */
 public record Selection(List<ServiceView> services, Lookup.Version version, boolean incomplete, boolean paged)
         implements Lookup.Result {

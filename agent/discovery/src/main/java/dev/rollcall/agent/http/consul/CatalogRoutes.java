@@ -137,7 +137,7 @@ final class CatalogRoutes {
             return null;
         }
         last.getValue().addAll(next.getValue());
-        catalog.requireRoom(Footprint.of(last.getValue().toArray(String[]::new)));
+        catalog.scans().requireRoom(Footprint.of(last.getValue().toArray(String[]::new)));
         return last;
     }
 
@@ -247,12 +247,13 @@ final class CatalogRoutes {
         }
         List<ServiceView> found = new ArrayList<>();
         AtomicLong bytes = new AtomicLong();
-        return catalog.forEach(
+        return catalog.scans()
+                .forEach(
                         stored -> true,
                         page -> entriesOf(all.with(page), name)
                                 .map(ServiceEntry::instance)
                                 .forEach(instance -> {
-                                    catalog.requireRoom(bytes.addAndGet(instance.heapBytes()));
+                                    catalog.scans().requireRoom(bytes.addAndGet(instance.heapBytes()));
                                     found.add(ServiceView.of(instance.service(), all.index(), List.of(instance)));
                                 }))
                 .map(read -> all.with(found));
@@ -319,9 +320,10 @@ final class CatalogRoutes {
             return Future.succeededFuture(nodesByName(all).values());
         }
         SortedMap<String, Node> nodes = new TreeMap<>();
-        return catalog.forEach(stored -> true, page -> {
+        return catalog.scans()
+                .forEach(stored -> true, page -> {
                     addNodes(all.with(page), nodes);
-                    catalog.requireRoom((long) nodes.size() * NODE_BYTES);
+                    catalog.scans().requireRoom((long) nodes.size() * NODE_BYTES);
                 })
                 .map(read -> withThisAgent(nodes).values());
     }

@@ -147,7 +147,7 @@ final class TableQueries {
 
     void send(RoutingContext context, PagedList<?> list) {
         ConsulResponse.jsonHead(context);
-        list.send(context, catalog);
+        list.send(context, catalog.scans());
     }
 
     /**

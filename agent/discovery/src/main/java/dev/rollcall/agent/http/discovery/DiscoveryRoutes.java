@@ -253,7 +253,7 @@ public final class DiscoveryRoutes {
                 .onSuccess(selection -> {
                     if (selection.paged()) {
                         jsonHead(context).putHeader("Age", "0");
-                        paged.apply(selection).send(context, catalog);
+                        paged.apply(selection).send(context, catalog.scans());
                     } else {
                         respond.handle(selection);
                     }

@@ -42,7 +42,7 @@ final class PagedEventStream implements PartStream.Source {
         PagedEventStream events = new PagedEventStream(context, catalog, heartbeatMs);
         Subscription subscription = catalog.subscribe(events::wake);
         ClientDisconnect.handle(context.response(), events::wake);
-        return PartStream.send(context, catalog::isContended, events).andThen(ended -> subscription.close());
+        return PartStream.send(context, catalog.scans()::isContended, events).andThen(ended -> subscription.close());
     }
 
     private void wake() {
@@ -84,7 +84,7 @@ final class PagedEventStream implements PartStream.Source {
                 "event: services\nid: " + all.index() + "\ndata: ",
                 "],\"removed\":[],\"reset\":true}\n\n",
                 Future::succeededFuture);
-        return catalog.scan(context, pages -> {
+        return catalog.scans().read(context, pages -> {
             long startNanos = System.nanoTime();
             Promise<Void> sent = Promise.promise();
             send(list.parts(pages), stream, sent);
