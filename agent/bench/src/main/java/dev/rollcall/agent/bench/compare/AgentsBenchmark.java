@@ -84,11 +84,11 @@ public final class AgentsBenchmark implements AutoCloseable {
 
     private void row(String what, String figure, Object... values) {
         String row = String.format(Locale.ROOT, "| " + what + " | " + figure + " |", values);
-        log.accept(row);
         table.append(row).append('\n');
     }
 
     private void phase(Fleet fleet, String command, String what) throws IOException {
+        log.accept(what);
         double beforeUs = voters.cpuUs();
         row(what + ", s", "%.1f", fleet.run(command) / NANOS_PER_S);
         row("CPU of all voters for it, s", "%.1f", (voters.cpuUs() - beforeUs) / US_PER_S);
@@ -96,6 +96,7 @@ public final class AgentsBenchmark implements AutoCloseable {
 
     /** The JIT compiler first adapts to the rest. */
     private void rest(int seconds) throws InterruptedException {
+        log.accept("rest, then changes");
         TimeUnit.SECONDS.sleep(seconds);
         double beforeUs = voters.cpuUs();
         TimeUnit.SECONDS.sleep(seconds);
@@ -119,6 +120,7 @@ public final class AgentsBenchmark implements AutoCloseable {
     }
 
     private void restart(Fleet fleet) throws IOException, InterruptedException {
+        log.accept("restart of all voters");
         long killedNanos = System.nanoTime();
         for (int i = 0; i < voters.size(); i++) {
             voters.member(i).kill();
