@@ -56,6 +56,7 @@ public final class AgentFleet {
 
     private static final long WRITE_TIMEOUT_MS = 60_000;
     private static final long POLL_MS = 100;
+    private static final int RECOVERY_SECONDS = 240;
 
     private final Vertx vertx = Vertx.vertx(
             new VertxOptions().setPreferNativeTransport(true).setAddressResolverOptions(HostResolver.vertxOptions()));
@@ -74,7 +75,7 @@ public final class AgentFleet {
         CHANGE,
         /** The same for the service that all agents use. */
         COMMON,
-        /** Waits until each agent is current again. */
+        /** Waits until each agent is current again, for {@link #RECOVERY_SECONDS} at most. */
         RECOVER,
         /** Replaces each instance with one of another id, until each agent has the new ones only. */
         REDEPLOY
@@ -134,7 +135,7 @@ public final class AgentFleet {
         Discovery discovery = new Discovery(vertx, config, metrics, dns, List.of(), role, probes, Long.MAX_VALUE);
         role.start();
         discovery.start();
-        role.followAddress(discovery::addressChanged);
+
         Registry agent = discovery.registry();
         agents[number] = agent;
         return agent.table().ready().compose(ready -> {
@@ -190,6 +191,9 @@ public final class AgentFleet {
                     || TimeUnit.MILLISECONDS.toNanos(agent.table().ageMs()) > System.nanoTime() - sinceNanos
                     || agent.services().list().await().stream()
                             .anyMatch(service -> service.state() != RegistrationState.REGISTERED)) {
+                if (System.nanoTime() - sinceNanos > TimeUnit.SECONDS.toNanos(RECOVERY_SECONDS)) {
+                    return;
+                }
                 TimeUnit.MILLISECONDS.sleep(POLL_MS);
             }
         }

@@ -314,7 +314,9 @@ public final class Agent {
         outageTimer =
                 OutageWatch.start(vertx, created.role(), discovery.registry().table());
         if (config.identity().role() != ConfiguredRole.CLIENT) {
-            IdleCheck.start(vertx); // the heap of a client agent hardly grows
+            IdleCheck.start(vertx);
+        } else {
+            IdleCheck.startForClient(vertx, discovery.registry().table()::heapBytes);
         }
         serving = true;
         vertx.runOnContext(v -> announceReady(created, progressTimer));

@@ -35,6 +35,11 @@ interface AgentRole extends BackendHealth.Role {
      */
     Future<Long> dataAgeMs();
 
+    /** See {@link dev.rollcall.registry.port.KeyValue#spreadMs}. */
+    default long spreadMs() {
+        return 0;
+    }
+
     /** Starts the backend. */
     Future<Void> start();
 

@@ -402,6 +402,11 @@ final class AutoRole implements AgentRole {
     }
 
     @Override
+    public long spreadMs() {
+        return current().spreadMs();
+    }
+
+    @Override
     public Future<Long> dataAgeMs() {
         return current().dataAgeMs();
     }

@@ -70,6 +70,11 @@ final class ClientRole implements AgentRole {
     }
 
     @Override
+    public long spreadMs() {
+        return members.spreadMs();
+    }
+
+    @Override
     public Future<Void> start() {
         members.start();
         return Future.succeededFuture();

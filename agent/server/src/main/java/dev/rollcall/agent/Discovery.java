@@ -86,8 +86,9 @@ final class Discovery {
         EtcdClient queries = new EtcdClient(vertx, ofQueries);
         this.capacity =
                 new RegistryCapacity(agentId, role::holdsStore, () -> registry().table());
-        KeyValue store = new EtcdKeyValue(new EtcdClient(vertx, capacity.guard(own)), role::dataAgeMs);
-        KeyValue lookups = config.auth().reader() == null ? store : new EtcdKeyValue(queries, role::dataAgeMs);
+        KeyValue store = new EtcdKeyValue(new EtcdClient(vertx, capacity.guard(own)), role::dataAgeMs, role::spreadMs);
+        KeyValue lookups =
+                config.auth().reader() == null ? store : new EtcdKeyValue(queries, role::dataAgeMs, role::spreadMs);
         this.registry = registry(vertx, config, store, lookups);
         registry.table().withMaxBytes(heap.tableBytes(mayHoldStore));
         if (config.identity().role() != ConfiguredRole.VOTER) {

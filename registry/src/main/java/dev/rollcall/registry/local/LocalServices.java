@@ -85,7 +85,8 @@ public final class LocalServices {
                 store,
                 new SharedLease.Pool(loop, store),
                 new WatchStarts(loop),
-                new RetryQueue(loop),
+                // The lists and leases of all agents come first. No write depends on these watches.
+                new RetryQueue(loop, () -> store.spreadMs() * 3 / 2),
                 probes,
                 agent,
                 addresses,

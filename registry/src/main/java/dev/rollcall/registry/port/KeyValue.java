@@ -4,6 +4,7 @@ import dev.rollcall.net.GrpcStatus;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /**
  * The operations of a replicated key-value store that discovery needs. All are linearizable except {@link #listStale}.
@@ -203,6 +204,18 @@ public interface KeyValue {
 
     /** Watches a prefix, starting with the changes of {@code fromRevision}. */
     Watch watch(String prefix, long fromRevision, WatchHandler handler);
+
+    /** Returns the time over which the clients of the store should spread calls that all of them make; 0 if they are few. */
+    default long spreadMs() {
+        return 0;
+    }
+
+    /**
+     * Sets the listener of other calls which show that the store is current, and so can replace a probe.
+     *
+     * @param listener receives the milliseconds since the call began
+     */
+    default void onConfirmed(LongConsumer listener) {}
 
     private <T> Future<T> unimplemented(String method) {
         return Future.failedFuture(new KeyValueException(

@@ -29,6 +29,8 @@ final class HeldServices implements Currency {
 
     static final long UNUSED_MS = 300_000;
     static final long PROBE_INTERVAL_MS = 5_000;
+    /** Content of this age needs no probe yet: the next one would come before it is outdated. */
+    private static final long CONFIRMED_MS = 4_000;
     /** Memory of a feed with its watch; estimated from its objects. */
     private static final int FEED_BYTES = 2_500;
     /** No service has this name. Its feed shows the state of the store while no other is held. */
@@ -47,6 +49,7 @@ final class HeldServices implements Currency {
     private volatile Currency currency;
     private @Nullable Held audited;
     private long timer = -1;
+    private long auditNanos;
     private boolean refreshing;
     private boolean wasOutdated;
     private boolean announced;
@@ -73,7 +76,7 @@ final class HeldServices implements Currency {
         this.table = table;
         this.loop = table.loop();
         this.model = table.model();
-        this.retries = new RetryQueue(loop);
+        this.retries = new RetryQueue(loop, () -> 0);
         this.uses = uses;
         this.isNeeded = isNeeded;
         this.namesChanged = namesChanged;
@@ -85,6 +88,8 @@ final class HeldServices implements Currency {
     void start(Set<String> names) {
         follow(NONE, true);
         names.forEach(name -> follow(name, true));
+        auditNanos = loop.nanoTime();
+        table.store().onConfirmed(this::confirmed);
         // Agents that start together probe at different times.
         timer = loop.after(1 + loop.random().nextLong(PROBE_INTERVAL_MS), this::tick);
     }
@@ -176,8 +181,31 @@ final class HeldServices implements Currency {
                 drop(held, "it is not used");
             }
         }
+        long sinceAuditMs = (loop.nanoTime() - auditNanos) / 1_000_000;
+        if (outdated
+                || ageMs(loop.nanoTime()) > CONFIRMED_MS
+                || sinceAuditMs >= 2 * table.store().spreadMs()) {
+            audit(outdated);
+        }
+    }
+
+    /** Among many agents, the renewals of their leases replace most probes. */
+    private void confirmed(long ageMs) {
+        if (table.store().spreadMs() > 0) {
+            long askedNanos = loop.nanoTime() - ageMs * 1_000_000;
+            loop.run(() -> extend(askedNanos));
+        }
+    }
+
+    private void extend(long askedNanos) {
+        List.copyOf(services.values()).forEach(held -> held.extend(askedNanos));
+        refreshSoon();
+    }
+
+    private void audit(boolean outdated) {
         for (Held held : services.values()) {
             if ((!held.name.equals(NONE) || services.size() == 1 || outdated) && held.feed.audit()) {
+                auditNanos = loop.nanoTime();
                 audited = held;
                 services.remove(held.name);
                 services.put(held.name, held);
@@ -325,7 +353,7 @@ final class HeldServices implements Currency {
         public void confirmed() {
             if (audited == this) {
                 audited = null;
-                List.copyOf(services.values()).forEach(held -> held.extend(feed.currentNanos()));
+                HeldServices.this.extend(feed.currentNanos());
             }
             refreshSoon();
         }

@@ -20,6 +20,9 @@ import org.apiguardian.api.API;
  */
 @API(status = API.Status.INTERNAL)
 public final class InstancePages {
+    /** The first key after all instances: '0' follows '/'. */
+    static final String END = InstanceRecord.INSTANCES.substring(0, InstanceRecord.INSTANCES.length() - 1) + "0";
+
     private static final int PAGE_KEYS = 1_000;
     private static final long CALL_TIMEOUT_MS = 10_000;
 
@@ -38,9 +41,7 @@ public final class InstancePages {
 
     /** Returns the range of the instance records from a key on. */
     static KeyValue.Range range(String from, int limit, boolean keysOnly, long revision) {
-        String prefix = InstanceRecord.INSTANCES;
-        return new KeyValue.Range(
-                from, prefix.substring(0, prefix.length() - 1) + "0", limit, keysOnly, revision, false);
+        return new KeyValue.Range(from, END, limit, keysOnly, revision, false);
     }
 
     public boolean hasNext() {

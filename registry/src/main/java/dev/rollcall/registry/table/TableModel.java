@@ -12,7 +12,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -20,17 +19,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.pcollections.TreePMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Builds snapshots from lists and changes of {@code rollcall/instances/}. Confined to one thread, except for {@link
  * #snapshot()}.
- *
- * <p>A service that lost its last instance is kept for its index, so that readers never see the index decrease. At most
- * {@link #MAX_EMPTY_SERVICES} such services are kept. When one is evicted, its index becomes the minimum index of all unknown
- * services.
  *
  * <p>Stored instances take at most {@link #maxBytes}. Together with lost instances, and with the changed instances of a list that
  * is being loaded, they take at most a quarter more.
@@ -39,29 +33,20 @@ import org.slf4j.LoggerFactory;
  * the revision of a snapshot is the highest of them.
  */
 final class TableModel {
-    static final int MAX_EMPTY_SERVICES = 1_000;
-
     private static final Logger LOG = LoggerFactory.getLogger(TableModel.class);
 
     private final MassLossProtection protection;
     private final LossTracker losses;
     private final RecordReader records = new RecordReader();
-    private final LinkedHashSet<String> emptyServices = new LinkedHashSet<>();
-    /** Shares its content with the snapshots, so that a change costs the same with one service and with 100,000. */
-    private TreePMap<String, ServiceView> views = TreePMap.empty();
-
+    private final ServiceViews views = new ServiceViews();
     private TableSpace space = new TableSpace();
     private volatile long maxBytes = Runtime.getRuntime().maxMemory() / 4;
     private volatile long bytes;
     private volatile long ordinaryBytes;
     private volatile int ordinaryInstances;
-    private boolean whole = true;
     /** Changed instances in the lists of single services that are being read. */
     private long loadingBytes;
 
-    private long generation;
-    private long index;
-    private long evictedIndex;
     private volatile TableSnapshot snapshot = TableSnapshot.EMPTY;
 
     /** @param clockMs monotonic clock */
@@ -160,7 +145,7 @@ final class TableModel {
         /** A list has a lower revision only if the store was restored. */
         private final long knownRevision = snapshot.revision();
 
-        private final long knownGeneration = generation;
+        private final long knownGeneration = views.generation();
         private TableSpace listedSpace = new TableSpace();
         private long changedBytes;
         private boolean cancelled;
@@ -209,11 +194,11 @@ final class TableModel {
                 return;
             }
             if (name == null) {
-                boolean known = views.containsKey(pair.key().substring(InstanceRecord.INSTANCES.length()));
+                boolean known = views.has(pair.key().substring(InstanceRecord.INSTANCES.length()));
                 if (known && pair.modRevision() > snapshot.revision()) {
                     otherKeys.add(pair.key());
                 }
-            } else if (add(records.decode(pair), pair.lease()) || views.containsKey(name.service())) {
+            } else if (add(records.decode(pair), pair.lease()) || views.has(name.service())) {
                 indexes.merge(name.service(), pair.modRevision(), Math::max);
             }
         }
@@ -275,13 +260,12 @@ final class TableModel {
         if (load.service != null) {
             return replace(load.service, load, revision, wasConfirmed);
         }
-        // A service that was not held may have lost all instances meanwhile.
-        evictedIndex = whole ? evictedIndex : Math.max(evictedIndex, revision);
-        whole = true;
+
+        views.holdAll(revision);
         Set<String> changed = new HashSet<>(space.omissions().services());
         changed.addAll(load.listedSpace.omissions().services());
         space = load.listedSpace;
-        Set<String> names = new HashSet<>(views.keySet());
+        Set<String> names = new HashSet<>(views.names());
         names.addAll(load.listed.keySet());
         trackLosses(load, wasConfirmed);
         long minIndex = nextIndex();
@@ -303,13 +287,13 @@ final class TableModel {
 
     /** Replaces one service. After a restore, the others keep their instances until their own lists arrive. */
     private Set<String> replace(String name, Load load, long revision, boolean wasConfirmed) {
-        if (!load.stale && revision < load.knownRevision && generation == load.knownGeneration) {
-            Collection<ServiceView> others = views.values();
+        if (!load.stale && revision < load.knownRevision && views.generation() == load.knownGeneration) {
+            Collection<ServiceView> others = views.all();
             reset(revision);
-            others.forEach(view -> put(ServiceView.of(view.name(), revision, view.instances())));
+            others.forEach(view -> views.put(ServiceView.of(view.name(), revision, view.instances())));
             publish(revision);
         }
-        boolean known = views.containsKey(name);
+        boolean known = views.has(name);
         boolean wasIncomplete = space.omissions().concern(name);
         SortedMap<String, Instance> listed = load.listed.getOrDefault(name, Collections.emptySortedMap());
         Map<String, SortedMap<String, Instance>> touched = new HashMap<>();
@@ -326,7 +310,7 @@ final class TableModel {
         addProtectionChanges(touched);
         touched.remove(name);
         // The revisions of earlier deletions are unknown, so a first list has its own revision as its index.
-        long lastWrite = known ? load.indexes.getOrDefault(name, 0L) : Math.max(revision, evictedIndex + 1);
+        long lastWrite = known ? load.indexes.getOrDefault(name, 0L) : Math.max(revision, views.evictedIndex() + 1);
         boolean changed = replaceService(
                 name, losses.withSuspects(name, instances), lastWrite, revision, known ? nextIndex() : 0);
         load.cancel();
@@ -340,13 +324,12 @@ final class TableModel {
     /** Begins to hold single services: these, unless they are incomplete. */
     void keepOnly(Set<String> kept) {
         Omissions omissions = space.omissions();
-        whole = false;
+        views.holdSingly();
         space.listByService();
-        emptyServices.clear();
         kept.stream()
-                .filter(name -> !views.containsKey(name) && snapshot.holds(name) && snapshot.revision() > 0)
-                .forEach(name -> put(snapshot.service(name)));
-        views.keySet().stream()
+                .filter(name -> !views.has(name) && snapshot.holds(name) && snapshot.revision() > 0)
+                .forEach(name -> views.put(snapshot.service(name)));
+        views.names().stream()
                 .filter(name -> !kept.contains(name) || omissions.concern(name))
                 .forEach(this::forget);
         publish(snapshot.revision());
@@ -367,14 +350,14 @@ final class TableModel {
         }
         protection.forget(name);
         losses.withSuspects(name, instances);
-        evict(name);
+        views.evict(name);
     }
 
     /** Compares a list with the current content. */
     private void trackLosses(Load load, boolean wasConfirmed) {
         Map<String, SortedMap<String, Instance>> listed = load.listed;
         protection.allUnregistered();
-        for (ServiceView view : views.values()) {
+        for (ServiceView view : views.all()) {
             SortedMap<String, Instance> now = listed.getOrDefault(view.name(), Collections.emptySortedMap());
             boolean gone = wasConfirmed && !space.omissions().concern(view.name());
             for (Instance last : losses.stored(view)) {
@@ -481,9 +464,9 @@ final class TableModel {
     private Set<String> update(
             long revision, Map<String, SortedMap<String, Instance>> touched, Map<String, Long> indexes) {
         long minIndex = nextIndex();
-        touched.forEach((name, instances) -> put(ServiceView.of(
+        touched.forEach((name, instances) -> views.put(ServiceView.of(
                 name, Math.max(indexes.getOrDefault(name, 0L), minIndex), losses.withSuspects(name, instances))));
-        publish(Math.max(revision, whole ? 0 : snapshot.revision()));
+        publish(Math.max(revision, views.holdsAll() ? 0 : snapshot.revision()));
         return touched.keySet();
     }
 
@@ -492,7 +475,7 @@ final class TableModel {
      * removal of a suspect does not increase the revision.
      */
     private long nextIndex() {
-        return Math.max(index, snapshot.revision()) + 1;
+        return Math.max(views.index(), snapshot.revision()) + 1;
     }
 
     /** Whether a protected service was looked up recently. */
@@ -503,7 +486,7 @@ final class TableModel {
     private boolean replaceService(
             String name, List<Instance> instances, long lastWrite, long revision, long minIndex) {
         ServiceView before = snapshot.view(name);
-        boolean known = views.containsKey(name);
+        boolean known = views.has(name);
         long newIndex = Math.max(lastWrite, known ? before.index() : 0);
         boolean sameContent = before.instances().equals(instances);
         if (known && !sameContent && newIndex == before.index()) {
@@ -514,27 +497,8 @@ final class TableModel {
         if (known ? !sameContent : !instances.isEmpty()) {
             newIndex = Math.max(newIndex, minIndex);
         }
-        put(ServiceView.of(name, newIndex, instances));
+        views.put(ServiceView.of(name, newIndex, instances));
         return !sameContent || newIndex != before.index();
-    }
-
-    private void put(ServiceView view) {
-        views = views.plus(view.name(), view);
-        index = Math.max(index, view.index());
-        emptyServices.remove(view.name());
-        if (whole && view.instances().isEmpty()) {
-            emptyServices.add(view.name());
-        }
-        if (emptyServices.size() > MAX_EMPTY_SERVICES) {
-            evict(emptyServices.iterator().next());
-        }
-    }
-
-    private void evict(String name) {
-        emptyServices.remove(name);
-        ServiceView evicted = views.get(name);
-        views = views.minus(name);
-        evictedIndex = Math.max(evictedIndex, evicted == null ? 0 : evicted.index());
     }
 
     private void reset(long revision) {
@@ -542,24 +506,14 @@ final class TableModel {
                 "endpoint table: store revision decreased from {} to {} (restored from a backup?), resetting all indexes",
                 snapshot.revision(),
                 revision);
-        views = TreePMap.empty();
-        emptyServices.clear();
-        generation++;
-        index = 0;
-        evictedIndex = 0;
+        views.reset();
     }
 
     private void publish(long revision) {
         bytes = space.bytes() + protection.bytes();
         ordinaryBytes = space.ordinaryBytes();
         ordinaryInstances = space.ordinaryInstances();
-        snapshot = new TableSnapshot(
-                new Lookup.Version(generation, revision, index),
-                whole,
-                evictedIndex,
-                views,
-                space.omissions(),
-                losses::lookedUp);
+        snapshot = views.snapshot(revision, space.omissions(), losses::lookedUp);
     }
 
     private SortedMap<String, Instance> storedInstances(String name) {

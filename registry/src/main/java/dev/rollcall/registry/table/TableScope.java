@@ -143,11 +143,9 @@ final class TableScope {
 
     /** Needs no quorum. */
     private Future<Long> count() {
-        KeyValue.Range range = InstancePages.range(InstanceRecord.INSTANCES, 1, true, 0);
+        KeyValue.Range instances = new KeyValue.Range(InstanceRecord.INSTANCES, InstancePages.END, 1, true, 0, true);
         nextCountMs = nowMs() + CALL_TIMEOUT_MS;
-        return loop.withTimeout(
-                        CALL_TIMEOUT_MS,
-                        table.store().sample(new KeyValue.Range(range.from(), range.to(), 1, true, 0, true), 0))
+        return loop.withTimeout(CALL_TIMEOUT_MS, table.store().sample(instances, 0))
                 .map(sample -> {
                     keys = sample.keys();
                     nextCountMs = nowMs() + Math.max(MIN_COUNT_INTERVAL_MS, sample.keys() * COUNT_MS_PER_KEY);

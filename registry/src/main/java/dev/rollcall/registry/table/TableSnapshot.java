@@ -1,7 +1,10 @@
 package dev.rollcall.registry.table;
 
+import java.lang.ref.SoftReference;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.pcollections.TreePMap;
 
@@ -9,6 +12,8 @@ import org.pcollections.TreePMap;
 public final class TableSnapshot {
     static final TableSnapshot EMPTY =
             new TableSnapshot(new Lookup.Version(0, 0, 0), true, 0, TreePMap.empty(), Omissions.NONE, name -> {});
+
+    final Map<SnapshotIndex<?>, SoftReference<?>> indexes = new ConcurrentHashMap<>();
 
     private final Lookup.Version version;
     private final boolean whole;

@@ -124,6 +124,26 @@ class OnDemandTableTest {
     }
 
     @Test
+    void amongManyAgentsRenewalsReplaceMostProbes() {
+        fill(0, 3);
+        store.crowded(30_000);
+        start(true, Set.of("s0", "s1"));
+        clock.advance(ofSeconds(10));
+        int before = store.samples();
+        for (int i = 0; i < 40; i++) {
+            store.renew(1);
+            clock.advance(ofSeconds(3));
+            assertTrue(table.ageMs() <= 3_000, () -> "age " + table.ageMs());
+        }
+        assertEquals(2, store.samples() - before);
+
+        for (int i = 0; i < 60; i++) {
+            clock.advance(ofSeconds(1));
+            assertFalse(table.isOutdated(), "probes resume without renewals");
+        }
+    }
+
+    @Test
     void holdsAllAsAVoter() {
         fill(0, 3);
         start(true, Set.of());
@@ -401,7 +421,7 @@ class OnDemandTableTest {
     private void start(boolean always, Set<String> pinned) {
         KeyValue counted = (KeyValue) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {KeyValue.class}, (proxy, method, arguments) -> {
-                    calls++;
+                    calls += method.getName().equals("spreadMs") ? 0 : 1;
                     return method.invoke(store, arguments);
                 });
         table = EndpointTable.withProtection(new EventLoopExecutor(VERTX, clock), counted, SilentProbes::new)

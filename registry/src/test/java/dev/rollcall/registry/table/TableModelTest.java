@@ -104,12 +104,12 @@ class TableModelTest {
 
     @Test
     void keepsLimitedNumberOfEmptyServices() {
-        int services = TableModel.MAX_EMPTY_SERVICES + 5;
+        int services = ServiceViews.MAX_EMPTY_SERVICES + 5;
         for (int i = 0; i < services; i++) {
             model.apply(100 + 2 * i, List.of(put("s" + i, "a", 100 + 2 * i)));
             model.apply(101 + 2 * i, List.of(delete("s" + i, "a", 101 + 2 * i)));
         }
-        assertEquals(TableModel.MAX_EMPTY_SERVICES, model.snapshot().views().size());
+        assertEquals(ServiceViews.MAX_EMPTY_SERVICES, model.snapshot().views().size());
         assertEquals(99 + 2 * services, index("s" + (services - 1)));
         assertEquals(109, index("s0"), "not lower than the index of the last evicted service");
         assertEquals(109, index("never-heard-of"));

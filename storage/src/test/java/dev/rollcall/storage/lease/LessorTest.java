@@ -8,6 +8,7 @@ import dev.rollcall.storage.row.LeaseRow;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** Lease timers, tick by tick. */
@@ -39,6 +40,54 @@ class LessorTest {
         }
         assertEquals(List.of(), ticks(2 * SECOND));
         assertEquals(List.of(1L), ticks(1));
+    }
+
+    @Test
+    void leasesWaitWhileLateHoldersReturnAfterAnOutage() {
+        for (long id = 1; id <= 3_001; id++) {
+            grant(id, 10);
+        }
+        lessor.becomeLeader(5);
+        for (long returned = 1; returned <= 3_000; returned++) {
+            lessor.renew(returned);
+            for (long id = returned - 300; id > 0; id -= 300) {
+                lessor.renew(id);
+            }
+            assertEquals(List.of(), ticks(1));
+        }
+        for (int second = 0; second < 11; second++) {
+            LongStream.rangeClosed(1, 3_000).forEach(lessor::renew);
+            assertEquals(second == 9 ? List.of(3_001L) : List.of(), ticks(SECOND));
+        }
+    }
+
+    @Test
+    void punctualHoldersAndNewLeasesDelayNothing() {
+        grant(1, 2);
+        LongStream.rangeClosed(2, 500).forEach(id -> grant(id, 60));
+        lessor.becomeLeader(5);
+        ticks(2 * SECOND);
+        LongStream.rangeClosed(2, 250).forEach(lessor::renew);
+        assertEquals(List.of(1L), ticks(1));
+        applied(1);
+
+        ticks(30 * SECOND);
+        LongStream.rangeClosed(251, 500).forEach(lessor::renew);
+        grant(501, 2);
+        assertEquals(List.of(501L), ticks(2 * SECOND + 1));
+    }
+
+    @Test
+    void lateHoldersDelayALeaseForFiveMinutesAtMost() {
+        LongStream.rangeClosed(1, 4_000).forEach(id -> grant(id, 10));
+        lessor.becomeLeader(5);
+        int elapsed = 0;
+        for (long returned = 2; ticks(1).isEmpty(); elapsed++) {
+            if (elapsed % (Lessor.TICKS_PER_LATE_HOLDER - 2) == 0) {
+                lessor.renew(returned++);
+            }
+        }
+        assertEquals(Lessor.RETURN_TICKS, elapsed, Lessor.TICKS_PER_LATE_HOLDER);
     }
 
     @Test

@@ -31,10 +31,11 @@ public record ClientOptions(
 
     /**
      * The call timeout is etcd's request timeout. A hung endpoint is disconnected after 5 s if a call is pending, else after
-     * 7 s; {@link Upstream} retries idempotent calls at another endpoint earlier.
+     * 7.5 s; {@link Upstream} retries idempotent calls at another endpoint earlier. Renewals of a lease with a TTL of 10 s
+     * replace the idle probes.
      */
     public static final ClientOptions DEFAULT =
-            new ClientOptions(2_000, 7_000, 32 * 1024 * 1024, 10_000, 500, 3_000, 4_000);
+            new ClientOptions(2_000, 7_000, 32 * 1024 * 1024, 10_000, 500, 3_500, 4_000);
 
     public ClientOptions {
         if (connectTimeoutMs < 1

@@ -22,6 +22,7 @@ import io.vertx.grpc.common.ServiceName;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,11 +47,13 @@ public final class EndpointClient implements Backend {
     private final ClientOptions options;
     private final ReceiveMemory memory;
     private final EndpointConnector connector;
+    private final LongConsumer onAwait;
     private final AtomicInteger pendingCalls = new AtomicInteger();
     private final AtomicInteger streams = new AtomicInteger();
     private volatile boolean failedHandshake;
     private volatile @Nullable ConnectionGate gate;
     private volatile long lastResponseNanos = System.nanoTime();
+    private volatile long awaitedNanos = lastResponseNanos;
     private volatile boolean streamResponseExpected;
     private volatile long probeAfterMs;
     private long cancellationsSecond;
@@ -58,11 +61,15 @@ public final class EndpointClient implements Backend {
 
     /** Creates a client that connects on its first call. */
     public EndpointClient(Vertx vertx, Endpoint endpoint, ClientOptions options) {
-        this(vertx, endpoint, options, new ReceiveMemory(Runtime.getRuntime().maxMemory()));
+        this(vertx, endpoint, options, new ReceiveMemory(Runtime.getRuntime().maxMemory()), ms -> {});
     }
 
-    /** @param memory for the responses of all endpoints */
-    EndpointClient(Vertx vertx, Endpoint endpoint, ClientOptions options, ReceiveMemory memory) {
+    /**
+     * @param memory for the responses of all endpoints
+     * @param onAwait receives {@link #msUntilSilent} when a response becomes due
+     */
+    EndpointClient(Vertx vertx, Endpoint endpoint, ClientOptions options, ReceiveMemory memory, LongConsumer onAwait) {
+        this.onAwait = onAwait;
         this.vertx = vertx;
         this.endpoint = endpoint;
         this.options = options;
@@ -282,7 +289,20 @@ public final class EndpointClient implements Backend {
 
     /** Records a message on a stream. Most messages expect a response, and a missing renewal response can cost a lease. */
     void streamMessageSent() {
+        boolean first = !isAwaited();
         streamResponseExpected = true;
+        if (first) {
+            beginWait();
+        }
+    }
+
+    private boolean isAwaited() {
+        return pendingCalls.get() > 0 || streamResponseExpected;
+    }
+
+    private void beginWait() {
+        awaitedNanos = System.nanoTime();
+        onAwait.accept(probeAfterMs);
     }
 
     /**
@@ -304,7 +324,9 @@ public final class EndpointClient implements Backend {
     }
 
     void addPendingCalls(int change) {
-        pendingCalls.addAndGet(change);
+        if (pendingCalls.getAndAdd(change) == 0 && !streamResponseExpected) {
+            beginWait();
+        }
     }
 
     void addStreams(int change) {
@@ -315,10 +337,23 @@ public final class EndpointClient implements Backend {
         return pendingCalls.get() + streams.get() > 0;
     }
 
-    /** Whether the endpoint has been silent for so long that it should be probed. */
-    boolean isSilent() {
-        long silentMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - lastResponseNanos);
-        boolean awaited = pendingCalls.get() > 0 || streamResponseExpected;
-        return silentMs >= (awaited ? probeAfterMs : options.idleProbeAfterMs());
+    /** Returns the time until the endpoint has been silent for so long that it should be probed; at most 0 if it has. */
+    long msUntilSilent() {
+        long now = System.nanoTime();
+        long silentMs = TimeUnit.NANOSECONDS.toMillis(now - lastResponseNanos);
+        long idleMs = options.idleProbeAfterMs() - silentMs;
+        long waitedMs = Math.min(silentMs, TimeUnit.NANOSECONDS.toMillis(now - awaitedNanos));
+        return isAwaited() ? Math.min(idleMs, probeAfterMs - waitedMs) : idleMs;
+    }
+
+    /** Whether the endpoint, and not this client, has ended the last connection. */
+    boolean wasClosedByEndpoint() {
+        return connector.wasClosedByEndpoint();
+    }
+
+    /** Closes the connection, and those that the endpoint has accepted but not responded to. */
+    void abandon() {
+        connector.stopConnecting();
+        disconnect();
     }
 }

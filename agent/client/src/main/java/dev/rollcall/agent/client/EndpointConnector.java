@@ -15,6 +15,7 @@ import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpVersion;
+import io.vertx.core.http.PoolOptions;
 import io.vertx.core.http.RequestOptions;
 import io.vertx.core.net.AddressResolver;
 import io.vertx.core.net.SocketAddress;
@@ -23,6 +24,8 @@ import io.vertx.grpc.client.GrpcClientRequest;
 import io.vertx.grpc.common.ServiceMethod;
 import java.io.IOException;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +40,9 @@ import org.jspecify.annotations.Nullable;
 final class EndpointConnector {
     /** A request that only opens a connection. No server has this method, so none counts it. */
     private static final String NO_METHOD = "/rollcall/connect";
+
+    /** Of the search for a connection that was unused for a minute. The default would wake an idle agent each second. */
+    private static final int CLEANER_PERIOD_MS = 30_000;
 
     /** A client with a connection to one address. */
     private record Connection(HttpClientAgent client, GrpcClient grpc, SocketAddress address, HttpConnection http) {}
@@ -53,6 +59,8 @@ final class EndpointConnector {
     /** The attempt that all calls without a connection wait for. */
     private @Nullable Future<Connection> connecting;
 
+    private final Set<HttpClientAgent> opening = ConcurrentHashMap.newKeySet();
+    private volatile boolean closedByEndpoint;
     private volatile boolean resolving;
     private volatile boolean closed;
 
@@ -138,6 +146,14 @@ final class EndpointConnector {
                 : "connection timed out";
     }
 
+    boolean wasClosedByEndpoint() {
+        return closedByEndpoint;
+    }
+
+    void stopConnecting() {
+        opening.forEach(HttpClientAgent::close);
+    }
+
     /** Closes the connection. The next request opens another one. */
     void disconnect() {
         Connection open = current;
@@ -182,14 +198,20 @@ final class EndpointConnector {
             return;
         }
         current = connection;
-        connection.http().goAwayHandler(goAway -> forget(connection));
+        closedByEndpoint = false;
+        connection.http().goAwayHandler(goAway -> lost(connection));
         connection.http().closeHandler(v -> {
-            forget(connection);
+            lost(connection);
             connection.client().close();
         });
         if (closed) {
             connection.client().close();
         }
+    }
+
+    private synchronized void lost(Connection connection) {
+        closedByEndpoint |= connection.equals(current);
+        forget(connection);
     }
 
     private synchronized void forget(Connection connection) {
@@ -216,7 +238,9 @@ final class EndpointConnector {
     private Future<Connection> open(SocketAddress resolved) {
         SocketAddress address = SocketAddress.inetSocketAddress(resolved.port(), resolved.hostAddress());
         HttpClientAgent client = client(address);
+        opening.add(client);
         return request(client, NO_METHOD)
+                .andThen(ended -> opening.remove(client))
                 .map(request -> {
                     GrpcCall.discard(request); // it only opens the connection
                     return new Connection(client, GrpcClient.client(vertx, client), address, request.connection());
@@ -248,6 +272,7 @@ final class EndpointConnector {
         options.encrypt(endpoint, http);
         return vertx.httpClientBuilder()
                 .with(http)
+                .with(new PoolOptions().setCleanerPeriod(CLEANER_PERIOD_MS))
                 .withAddressResolver(AddressResolver.mappingResolver((SocketAddress name) -> List.of(address)))
                 .build();
     }

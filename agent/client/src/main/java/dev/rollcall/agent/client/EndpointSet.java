@@ -36,6 +36,10 @@ final class EndpointSet {
     private final List<Node> nodes = new ArrayList<>();
     private final RandomGenerator random;
     private int current;
+    /** When the last available endpoint has failed. */
+    private long outageNanos;
+
+    private boolean paused;
 
     /**
      * Creates a set.
@@ -103,6 +107,36 @@ final class EndpointSet {
         }
     }
 
+    synchronized List<EndpointClient> clients() {
+        return nodes.stream().map(node -> node.client).toList();
+    }
+
+    /**
+     * Stops using all endpoints until {@link #resumeAt}, if all are unavailable, and either the process of one has ended or the
+     * outage has lasted this long. Returns whether this call has begun the pause.
+     */
+    synchronized boolean pauseIfAllFailed(long longOutageMs) {
+        if (paused || !nodes.stream().allMatch(node -> node.down)) {
+            return false;
+        }
+        paused = System.nanoTime() - outageNanos > TimeUnit.MILLISECONDS.toNanos(longOutageMs)
+                || nodes.stream()
+                        .anyMatch(node ->
+                                node.client.wasClosedByEndpoint() || node.lastError.equals(TransportErrors.REFUSED));
+        return paused;
+    }
+
+    synchronized boolean isPaused() {
+        return paused;
+    }
+
+    /** Ends a pause, and prefers this endpoint. */
+    synchronized void resumeAt(EndpointClient client) {
+        paused = false;
+        clients().forEach(this::markAvailable);
+        prefer(client.endpoint());
+    }
+
     synchronized int size() {
         return nodes.size();
     }
@@ -118,7 +152,7 @@ final class EndpointSet {
 
     private synchronized @Nullable EndpointClient pick(Set<EndpointClient> tried) {
         long now = System.nanoTime();
-        for (int i = 0; i < nodes.size(); i++) {
+        for (int i = 0; i < nodes.size() && !paused; i++) {
             Node node = nodes.get((current + i) % nodes.size());
             if (!tried.contains(node.client) && (!node.down || now - node.retryNanos >= 0)) {
                 return node.client;
@@ -174,6 +208,7 @@ final class EndpointSet {
         }
         Node node = nodes.get(index);
         boolean wasAvailable = !node.down;
+        outageNanos = wasAvailable ? System.nanoTime() : outageNanos;
         node.lastError = error;
         node.down = true;
         node.retryNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(node.backoff.nextDelayMs());

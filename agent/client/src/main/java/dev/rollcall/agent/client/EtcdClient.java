@@ -35,7 +35,9 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
+import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -192,6 +194,17 @@ public final class EtcdClient implements Backend {
      */
     public Future<Long> renew(long leaseId) {
         return onLoop(() -> keepAlive.renew(leaseId));
+    }
+
+    /**
+     * Sets the listener of the renewals which show that their member has a leader and has applied what it knows to be committed.
+     * Those of etcd do not.
+     *
+     * @param listener receives the milliseconds since the request
+     */
+    @API(status = API.Status.INTERNAL)
+    public void onMemberCurrent(LongConsumer listener) {
+        keepAlive.onCurrent(listener);
     }
 
     /** Revokes a lease and deletes its keys. */

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,6 +63,7 @@ final class HedgedKeepAlive implements StreamCall {
 
     private final Vertx vertx;
     private final EndpointSet endpoints;
+    private final BooleanSupplier patient;
     private final Opener opener;
     private final StreamSink sink;
     private final List<Lane> lanes = new ArrayList<>();
@@ -69,6 +71,7 @@ final class HedgedKeepAlive implements StreamCall {
     private final List<Runnable> writableHandlers = new ArrayList<>();
     private long shortestTtlMs = FIRST_HEDGE_MS * PARTS_OF_TTL;
     private boolean ttlKnown;
+    private EndpointClient preferred;
     /** Lanes opened since the last response. Each endpoint is tried once; then the stream ends with its last lane. */
     private int lanesOpened;
 
@@ -79,11 +82,14 @@ final class HedgedKeepAlive implements StreamCall {
     /**
      * Creates a stream.
      *
+     * @param patient whether a late response is expected, so that no other endpoint is asked
      * @param sink receives the responses
      */
-    HedgedKeepAlive(Vertx vertx, EndpointSet endpoints, Opener opener, StreamSink sink) {
+    HedgedKeepAlive(Vertx vertx, EndpointSet endpoints, BooleanSupplier patient, Opener opener, StreamSink sink) {
         this.vertx = vertx;
         this.endpoints = endpoints;
+        this.patient = patient;
+        this.preferred = endpoints.current();
         this.opener = opener;
         this.sink = sink;
         addLane();
@@ -98,6 +104,7 @@ final class HedgedKeepAlive implements StreamCall {
             end(EtcdError.TOO_MANY_REQUESTS.exception());
             return;
         }
+        followPreferred();
         Renewal renewal = new Renewal(leaseOf(message), message);
         pending.add(renewal);
         // Every lane gets every message, so that any of them can take over the stream.
@@ -117,6 +124,22 @@ final class HedgedKeepAlive implements StreamCall {
     public void cancel() {
         if (!closed) {
             release();
+        }
+    }
+
+    /** Moves the stream to where the other calls have moved. Otherwise both connections would need probes. */
+    private void followPreferred() {
+        EndpointClient now = endpoints.current();
+        if (now == preferred || !pending.isEmpty() || lanes.size() != 1) {
+            return;
+        }
+        preferred = now;
+        if (lanes.get(0).round.last() != now) {
+            Lane left = lanes.remove(0);
+            left.ended = true;
+            left.call().cancel();
+            lanesOpened = 0;
+            addLane();
         }
     }
 
@@ -142,7 +165,11 @@ final class HedgedKeepAlive implements StreamCall {
     }
 
     private void awaitResponse() {
-        if (timer == null && !closed && !pending.isEmpty() && lanesOpened < endpoints.size()) {
+        if (timer == null
+                && !closed
+                && !pending.isEmpty()
+                && lanesOpened < endpoints.size()
+                && !patient.getAsBoolean()) {
             timer = vertx.setTimer(Math.max(1, hedgeAfterMs() - oldestMs()), id -> {
                 timer = null;
                 if (!closed && !pending.isEmpty() && oldestMs() >= hedgeAfterMs()) {

@@ -6,6 +6,7 @@ import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
+import dev.rollcall.agent.store.StoreIds;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
@@ -23,6 +24,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +43,7 @@ final class SharedKeepAlive {
     /** A pending renewal. */
     private static final class Renewal {
         final long leaseId;
+        final long askedNanos = System.nanoTime();
         final Promise<Long> outcome = Promise.promise();
         boolean sent;
         long timer;
@@ -61,6 +65,7 @@ final class SharedKeepAlive {
     private boolean inBackoff;
     private boolean backoffDue;
     private boolean closed;
+    private volatile LongConsumer onCurrent = ageMs -> {};
 
     /**
      * Creates a client without a stream.
@@ -91,6 +96,11 @@ final class SharedKeepAlive {
         return renewal.outcome.future();
     }
 
+    /** See {@link EtcdClient#onMemberCurrent}. */
+    void onCurrent(LongConsumer listener) {
+        onCurrent = listener;
+    }
+
     /** Closes the stream and fails all pending renewals. */
     void close() {
         closed = true;
@@ -108,7 +118,7 @@ final class SharedKeepAlive {
             }
             unsent.remove(renewal);
             renewal.sent = true;
-            target.message(LeaseKeepAliveRequest.newBuilder()
+            target.message(StoreIds.ask(LeaseKeepAliveRequest.newBuilder())
                     .setID(renewal.leaseId)
                     .build()
                     .toByteArray());
@@ -158,6 +168,9 @@ final class SharedKeepAlive {
         if (renewal != null && renewal.sent) {
             remove(renewal);
             renewal.outcome.complete(response.getTTL());
+            if (StoreIds.of(response.getHeader()) != 0) {
+                onCurrent.accept(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - renewal.askedNanos) + 1);
+            }
         }
     }
 

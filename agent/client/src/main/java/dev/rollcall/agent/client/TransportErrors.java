@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Converts transport errors to gRPC statuses. */
 final class TransportErrors {
+    /** The {@link #reason} if no process listens at the port. */
+    static final String REFUSED = "Connection refused";
+
     private static final int REFUSED_STREAM = 7;
     private static final int HTTP_OK = 200;
     private static final String STATUS = "grpc-status";
@@ -85,7 +88,7 @@ final class TransportErrors {
         String message = cause.getMessage();
         if (message != null && message.contains("Connection refused")) {
             // Netty's message also contains the system call and the address, which the caller prints anyway.
-            return "Connection refused";
+            return REFUSED;
         }
         return message == null ? cause.getClass().getSimpleName() : message;
     }

@@ -41,15 +41,15 @@ import org.slf4j.LoggerFactory;
  */
 public final class Upstream implements Backend {
     private static final Logger LOG = LoggerFactory.getLogger(Upstream.class);
-    private static final long PROBE_INTERVAL_MS = 250;
+
     /** Time after which an unanswered probe makes its endpoint suspect. */
     private static final long SUSPECT_AFTER_MS = 500;
+    /** Thousands of clients that leave a slow member would slow down the others. */
+    private static final long SUSPECT_IN_CROWD_AFTER_MS = 2_500;
 
     private static final long MAX_BACKOFF_WAIT_MS = 400;
     /** Far more than the members of a cluster. */
     private static final int MAX_ENDPOINTS = 32;
-
-    private static final long NO_TIMER = -1;
 
     private final Vertx vertx;
     private final ClientOptions options;
@@ -61,11 +61,14 @@ public final class Upstream implements Backend {
     private final Set<Endpoint> given;
     private final Map<Endpoint, EndpointClient> clients = new ConcurrentHashMap<>();
     private final EndpointSet set;
+    private final ReturnPacer pacer;
     private final Set<EndpointClient> probing = ConcurrentHashMap.newKeySet();
     private final Set<Attempts> reads = ConcurrentHashMap.newKeySet();
     private final Set<OwnWatch> ownWatches = ConcurrentHashMap.newKeySet();
     private final List<Upstream> forks = new CopyOnWriteArrayList<>();
-    private final long ticker;
+    private final boolean isFork;
+    /** Shared with the forks. */
+    private final ProbeTimer ticker;
     /** The client that this one was forked from; null from the first call on. */
     private volatile @Nullable Upstream origin;
 
@@ -108,14 +111,19 @@ public final class Upstream implements Backend {
         this.maxPendingBytes = heapBytes / 8;
         this.memory = new ReceiveMemory(heapBytes);
         this.given = Set.copyOf(endpoints);
+        this.isFork = origin != null;
+        this.ticker = origin == null ? new ProbeTimer(vertx.getOrCreateContext(), this::probeEndpoints) : origin.ticker;
         List<Endpoint> order = new ArrayList<>(given);
         order.sort((a, b) -> a.toString().compareTo(b.toString()));
         Collections.shuffle(order, random);
         for (Endpoint endpoint : order) {
-            clients.put(endpoint, new EndpointClient(vertx, endpoint, options, memory));
+            clients.put(endpoint, newClient(endpoint));
         }
         this.set = new EndpointSet(order.stream().map(this::client).toList(), random);
-        this.ticker = origin == null ? vertx.setPeriodic(PROBE_INTERVAL_MS, id -> probeEndpoints()) : NO_TIMER;
+        this.pacer = new ReturnPacer(vertx, set, random);
+        if (origin == null) {
+            ticker.start();
+        }
     }
 
     /**
@@ -138,6 +146,15 @@ public final class Upstream implements Backend {
     public synchronized void admitBy(Admission check) {
         admission = check;
         clients.values().forEach(client -> client.admitBy(check));
+    }
+
+    /**
+     * Tells that the cluster has many clients, which return within this time after an outage; see {@link ReturnPacer}. It does not
+     * apply to forks.
+     */
+    @API(status = API.Status.INTERNAL)
+    public void spreadReturnOver(long ms) {
+        pacer.spreadOver(ms);
     }
 
     /** Closes the admitted connections to an endpoint, also those of forks. */
@@ -194,7 +211,7 @@ public final class Upstream implements Backend {
         }
         for (Endpoint member : members) {
             if (clients.size() < MAX_ENDPOINTS && clients.keySet().stream().noneMatch(member::isSameAs)) {
-                EndpointClient client = new EndpointClient(vertx, member, options, memory);
+                EndpointClient client = newClient(member);
                 if (admission != null) {
                     client.admitBy(admission);
                 }
@@ -202,6 +219,10 @@ public final class Upstream implements Backend {
                 set.add(client);
             }
         }
+    }
+
+    private EndpointClient newClient(Endpoint endpoint) {
+        return new EndpointClient(vertx, endpoint, options, memory, ticker::checkWithin);
     }
 
     private EndpointClient client(Endpoint endpoint) {
@@ -263,7 +284,10 @@ public final class Upstream implements Backend {
     /** Closes all connections. */
     public synchronized Future<Void> close() {
         closed = true;
-        vertx.cancelTimer(ticker);
+        pacer.close();
+        if (!isFork) {
+            ticker.close();
+        }
         List<Future<Void>> closing = new ArrayList<>();
         clients.values().forEach(client -> closing.add(client.close()));
         forks.forEach(fork -> closing.add(fork.close()));
@@ -288,7 +312,8 @@ public final class Upstream implements Backend {
     public StreamCall open(EtcdMethod method, CallContext context, StreamSink sink) {
         activate();
         if (method == EtcdMethod.LEASE_KEEP_ALIVE && set.size() > 1) {
-            return new HedgedKeepAlive(vertx, set, (round, lane) -> open(method, context, round, lane), sink);
+            return new HedgedKeepAlive(
+                    vertx, set, pacer::isPatient, (round, lane) -> open(method, context, round, lane), sink);
         }
         ClientStream stream = open(method, context, set.new Round(), sink);
         if (method == EtcdMethod.WATCH && context.isInternal()) {
@@ -328,46 +353,69 @@ public final class Upstream implements Backend {
                 if (unsent.status().code() != GrpcStatus.UNAVAILABLE) {
                     return Future.failedFuture(unsent.status());
                 }
-                set.markUnavailable(client, unsent.reason());
+                markUnavailable(client, unsent.reason());
                 return open(method, context, round);
             }
             return Future.failedFuture(cause);
         });
     }
 
+    /** Returns whether it was available before. */
+    private boolean markUnavailable(EndpointClient client, String error) {
+        boolean wasAvailable = set.markUnavailable(client, error);
+        pacer.failed();
+        return wasAvailable;
+    }
+
     private EtcdException unreachable() {
         return new EtcdException(GrpcStatus.UNAVAILABLE, "rollcall: no endpoint available: " + set.describe());
     }
 
-    /** Probes unresponsive endpoints and disconnects those that fail the probe. */
-    private void probeEndpoints() {
+    /** Probes the endpoints that are silent. Returns the milliseconds until the next one may be. */
+    private long probeEndpoints() {
+        long nextMs = options.idleProbeAfterMs();
         if (origin != null) {
-            return; // a probe would connect
+            return nextMs; // a probe would connect
         }
-        forks.forEach(Upstream::probeEndpoints);
+        for (Upstream fork : forks) {
+            nextMs = Math.min(nextMs, fork.probeEndpoints());
+        }
+        if (pacer.isPatient()) {
+            return nextMs;
+        }
         EndpointClient current = set.current();
         for (EndpointClient client : clients.values()) {
-            if ((client == current || client.isBusy()) && client.isSilent() && probing.add(client)) {
-                suspectLater(client, System.nanoTime());
-                client.probe().onComplete(alive -> {
-                    probing.remove(client);
-                    if (closed) {
-                        return;
-                    }
-                    if (alive.succeeded()) {
-                        set.markAvailable(client);
-                    } else {
-                        if (set.markUnavailable(client, reason(alive.cause()))) {
-                            LOG.warn(
-                                    "endpoint {} failed its health check, closing the connection: {}",
-                                    client.endpoint(),
-                                    reason(alive.cause()));
-                        }
-                        client.disconnect();
-                    }
-                });
+            if (client == current || client.isBusy()) {
+                long leftMs = client.msUntilSilent();
+                nextMs = Math.min(nextMs, leftMs);
+                if (leftMs <= 0 && probing.add(client)) {
+                    probe(client);
+                }
             }
         }
+        return nextMs;
+    }
+
+    /** Disconnects an endpoint that fails the probe. */
+    private void probe(EndpointClient client) {
+        suspectLater(client, System.nanoTime());
+        client.probe().onComplete(alive -> {
+            probing.remove(client);
+            if (closed) {
+                return;
+            }
+            if (alive.succeeded()) {
+                set.markAvailable(client);
+                return;
+            }
+            if (markUnavailable(client, reason(alive.cause()))) {
+                LOG.warn(
+                        "endpoint {} failed its health check, closing the connection: {}",
+                        client.endpoint(),
+                        reason(alive.cause()));
+            }
+            client.disconnect();
+        });
     }
 
     /**
@@ -375,10 +423,11 @@ public final class Upstream implements Backend {
      * more time.
      */
     private void suspectLater(EndpointClient client, long nowNanos) {
-        vertx.setTimer(SUSPECT_AFTER_MS, id -> {
+        long delayMs = pacer.isCrowded() ? SUSPECT_IN_CROWD_AFTER_MS : SUSPECT_AFTER_MS;
+        vertx.setTimer(delayMs, id -> {
             if (probing.contains(client)) {
                 long firedNanos = System.nanoTime();
-                if (firedNanos - nowNanos > TimeUnit.MILLISECONDS.toNanos(SUSPECT_AFTER_MS + PROBE_INTERVAL_MS)) {
+                if (firedNanos - nowNanos > TimeUnit.MILLISECONDS.toNanos(delayMs + ProbeTimer.INTERVAL_MS)) {
                     suspectLater(client, firedNanos);
                 } else {
                     suspect(client);
@@ -483,7 +532,7 @@ public final class Upstream implements Backend {
                 outcome.tryFail(cause instanceof UnsentException ? deadlineExceeded() : cause);
             } else if (cause instanceof UnsentException unsent) {
                 if (unsent.status().code() == GrpcStatus.UNAVAILABLE) {
-                    set.markUnavailable(client, unsent.reason());
+                    markUnavailable(client, unsent.reason());
                 } else {
                     lastError = unsent.status();
                 }

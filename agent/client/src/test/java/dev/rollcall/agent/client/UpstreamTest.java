@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -139,6 +140,47 @@ class UpstreamTest {
         assertEquals(1, spare.executions(EtcdMethod.PUT));
         assertEquals(0, gone.executions(EtcdMethod.PUT));
         assertEquals(ServerFixture.endpoint(pair.portOf(spare)), pair.upstream.currentEndpoint());
+    }
+
+    @Test
+    void oneOfManyClientsWaitsForItsTurnAfterAnOutageOfAllEndpoints() {
+        Pair pair = new Pair();
+        pair.upstream.spreadReturnOver(TimeUnit.DAYS.toMillis(1_000));
+        restartAfterOutage(pair);
+        int before = one.executions(EtcdMethod.RANGE);
+        for (int i = 0; i < 5; i++) {
+            EtcdException error = server.error(() -> unary(pair.upstream, EtcdMethod.RANGE, get()));
+            assertTrue(error.text().contains("no endpoint available"), error.text());
+        }
+        assertEquals(before, one.executions(EtcdMethod.RANGE));
+    }
+
+    @Test
+    void oneOfManyClientsReturnsOnlyToAMemberThatServes() {
+        Pair pair = new Pair();
+        pair.upstream.spreadReturnOver(20);
+        one.fail(EtcdMethod.STATUS, EtcdError.NO_LEADER.exception());
+        restartAfterOutage(pair);
+        int calls = one.contexts.size();
+        server.until("several turns have passed", () -> one.contexts.size() > calls + 2);
+        server.error(() -> unary(pair.upstream, EtcdMethod.RANGE, get()));
+
+        one.restore(EtcdMethod.STATUS);
+        server.until(
+                "the client is back",
+                () -> ServerFixture.await(server.on(() ->
+                        unary(pair.upstream, EtcdMethod.RANGE, get()).map(true).otherwise(false))));
+    }
+
+    private void restartAfterOutage(Pair pair) {
+        read(pair.upstream);
+        int port = ServerFixture.endpoint(pair.portOne).port();
+        ServerFixture.await(pair.portOne.close());
+        ServerFixture.await(pair.portTwo.close());
+        for (int i = 0; i < 2; i++) {
+            server.error(() -> unary(pair.upstream, EtcdMethod.RANGE, get()));
+        }
+        server.serve(one, port, ConnectionLimits.DEFAULT);
     }
 
     @Test

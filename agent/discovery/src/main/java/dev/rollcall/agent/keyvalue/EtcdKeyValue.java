@@ -19,11 +19,12 @@ import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.LeaseTimeToLiveRequest;
 import dev.rollcall.storage.api.LeaseTimeToLiveResponse;
 import dev.rollcall.storage.api.RangeRequest;
-import dev.rollcall.storage.api.RangeResponse;
 import dev.rollcall.storage.api.TxnResponse;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** Implements the registry's {@link KeyValue} port with an etcd client, of the local member or of an upstream. */
@@ -31,6 +32,8 @@ public final class EtcdKeyValue implements KeyValue {
 
     private final EtcdClient client;
     private final Supplier<Future<Long>> dataAgeMs;
+    private final LongSupplier spreadMs;
+    private final SampleBatches samples;
 
     /** Creates a store that does not know the age of its data, so that {@link #listStale} always fails. */
     public EtcdKeyValue(EtcdClient client) {
@@ -44,6 +47,13 @@ public final class EtcdKeyValue implements KeyValue {
      *     is unknown
      */
     public EtcdKeyValue(EtcdClient client, Supplier<Future<Long>> dataAgeMs) {
+        this(client, dataAgeMs, () -> 0);
+    }
+
+    /** @param spreadMs see {@link #spreadMs} */
+    public EtcdKeyValue(EtcdClient client, Supplier<Future<Long>> dataAgeMs, LongSupplier spreadMs) {
+        this.spreadMs = spreadMs;
+        this.samples = new SampleBatches(client);
         this.client = client;
         this.dataAgeMs = dataAgeMs;
     }
@@ -76,7 +86,7 @@ public final class EtcdKeyValue implements KeyValue {
         RangeRequest request = StoreIds.ask(KeyValueMessages.range(range).toBuilder())
                 .setMinModRevision(minModRevision)
                 .build();
-        return translated(client.call(EtcdMethod.RANGE, request, RangeResponse.parser())
+        return translated(samples.read(request)
                 .map(KeyValueMessages::sample)
                 .recover(cause ->
                         Future.failedFuture(RangeScan.isTooLarge(cause) ? EtcdError.COMPACTED.exception() : cause)));
@@ -103,6 +113,16 @@ public final class EtcdKeyValue implements KeyValue {
     @Override
     public Future<Long> renew(long leaseId) {
         return translated(client.renew(leaseId));
+    }
+
+    @Override
+    public long spreadMs() {
+        return spreadMs.getAsLong();
+    }
+
+    @Override
+    public void onConfirmed(LongConsumer listener) {
+        client.onMemberCurrent(listener);
     }
 
     /** etcd returns a TTL of -1 for an unknown lease. */

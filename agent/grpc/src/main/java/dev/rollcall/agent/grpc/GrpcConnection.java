@@ -22,6 +22,7 @@ import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.handler.codec.http2.UniformStreamByteDistributor;
 import io.netty.util.NetUtil;
+import io.netty.util.concurrent.EventExecutor;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -52,9 +53,6 @@ final class GrpcConnection extends Http2ConnectionHandler {
     /** Streams whose call has ended before its client has half-closed them; the oldest is reset when there are more. */
     private static final int MAX_HALF_CLOSED_STREAMS = 100;
 
-    /** Time after which other connections of the event loop get their turn. A small compressed message can take milliseconds. */
-    private static final long MAX_DECODE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
-
     /** Data of the PING between the two GOAWAY frames of a drain. */
     private static final long DRAIN_PING = 1;
     /** Shorter than the time that an agent has for the drain. */
@@ -68,6 +66,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
     }
 
     private final Context context;
+    private final DecodeQueue turns;
     private final ReadinessGate gate;
     private final EventLoopLimiter limiter;
     private final EventLoopLimiter.Account account;
@@ -98,7 +97,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
      * @param commonName of the verified client certificate; null if there is none
      */
     record Parts(
-            Context context,
+            DecodeQueue turns,
             ReadinessGate gate,
             EventLoopLimiter limiter,
             ConnectionTimeouts timeouts,
@@ -111,7 +110,8 @@ final class GrpcConnection extends Http2ConnectionHandler {
             Parts parts,
             ConnectionLimits limits) {
         super(decoder, encoder, settings);
-        this.context = parts.context();
+        this.turns = parts.turns();
+        this.context = turns.context();
         this.gate = parts.gate();
         this.limiter = parts.limiter();
         this.timeouts = parts.timeouts();
@@ -178,8 +178,15 @@ final class GrpcConnection extends Http2ConnectionHandler {
     public void channelRead(ChannelHandlerContext from, Object message) {
         received.add((ByteBuf) message);
         if (received.size() == 1) {
-            context.runOnContext(v -> decodeReceived());
+            turns.add(from.executor(), this::decodeReceived);
+        } else if (turns.isBehind()) {
+            pause();
         }
+    }
+
+    private void pause() {
+        paused = true;
+        channel().channel().config().setAutoRead(false);
     }
 
     private void decodeReceived() {
@@ -189,9 +196,8 @@ final class GrpcConnection extends Http2ConnectionHandler {
         try {
             for (ByteBuf next = received.poll(); next != null; next = received.poll()) {
                 super.channelRead(channel(), next);
-                if (!received.isEmpty() && System.nanoTime() - beganNanos > MAX_DECODE_NANOS) {
-                    paused = true;
-                    config.setAutoRead(false);
+                if (!received.isEmpty() && System.nanoTime() - beganNanos > DecodeQueue.TURN_NANOS) {
+                    pause();
                     decodeAfterOtherConnections();
                     return;
                 }
@@ -215,9 +221,8 @@ final class GrpcConnection extends Http2ConnectionHandler {
 
     /** An event loop runs up to 64 queued tasks before it reads from its connections again, but scheduled ones only after that. */
     private void decodeAfterOtherConnections() {
-        var unused = channel()
-                .executor()
-                .schedule(() -> context.runOnContext(v -> decodeReceived()), 0, TimeUnit.NANOSECONDS);
+        EventExecutor loop = channel().executor();
+        var unused = loop.schedule(() -> turns.add(loop, this::decodeReceived), 0, TimeUnit.NANOSECONDS);
     }
 
     private void releaseReceived() {

@@ -4,7 +4,6 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.http2.Http2CodecUtil;
-import io.vertx.core.Context;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
@@ -68,8 +67,8 @@ public final class GrpcServer {
     private final @Nullable ReadinessGate gate;
     private final HttpRequestLimiter http;
     private final AcceptHandler acceptHandler;
-    /** The context on which each event loop serves its gRPC connections. */
-    private final ThreadLocal<Context> contexts;
+    /** Has the context on which each event loop serves its gRPC connections. */
+    private final ThreadLocal<DecodeQueue> turns;
 
     private final AtomicIntegerArray ports;
     private String deployment = "";
@@ -85,7 +84,7 @@ public final class GrpcServer {
         this.connections = connections;
         this.gate = gate;
         this.http = new HttpRequestLimiter(connections, http);
-        this.contexts = ThreadLocal.withInitial(vertx::getOrCreateContext);
+        this.turns = ThreadLocal.withInitial(() -> new DecodeQueue(vertx.getOrCreateContext()));
         this.acceptHandler = new AcceptHandler(connections, this::initialize);
         this.ports = new AtomicIntegerArray(config.addresses().size());
     }
@@ -166,7 +165,7 @@ public final class GrpcServer {
         ServerTls tls = config.tls();
         String commonName = tls == null ? null : tls.userName(pipeline);
         GrpcConnection connection = GrpcConnection.create(
-                new GrpcConnection.Parts(contexts.get(), gate, connections.limiter(), timeouts, commonName),
+                new GrpcConnection.Parts(turns.get(), gate, connections.limiter(), timeouts, commonName),
                 config.limits());
         String last = OUTBOUND_BUFFER;
         pipeline.addAfter(detector.name(), last, new OutboundBuffer(timeouts.account()));

@@ -79,6 +79,7 @@ public final class FakeMember
                 AutoCloseable {
     public static final long CLUSTER = 0xC1;
     public static final long MEMBER = 0xA1;
+    public static final long STORE = 0x51;
     public static final long TERM = 7;
 
     private final ExecutorService applyThread = Executors.newSingleThreadExecutor(task -> new Thread(task, "apply"));
@@ -386,6 +387,11 @@ public final class FakeMember
     @Override
     public SoftState soft() {
         return soft;
+    }
+
+    @Override
+    public long storeId() {
+        return STORE;
     }
 
     @Override

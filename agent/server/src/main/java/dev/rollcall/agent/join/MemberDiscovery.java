@@ -4,8 +4,10 @@ import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.Upstream;
 import dev.rollcall.agent.net.HostAddress;
+import dev.rollcall.agent.store.PrivateField;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.storage.api.Member;
+import dev.rollcall.storage.api.MemberListResponse;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
@@ -18,12 +20,18 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the cluster's members in the endpoints of a client agent, so that it can fail over to members that {@code --join}
- * does not name. Refreshes the list every few seconds.
+ * does not name. Refreshes the list every 10 s, or less often if the cluster has many agents.
  */
 public final class MemberDiscovery {
     private static final Logger log = LoggerFactory.getLogger(MemberDiscovery.class);
     private static final long RETRY_MS = 500;
     private static final long INTERVAL_MS = 10_000;
+    /** About the processor time that an agent costs restarted members. */
+    private static final long SPREAD_MS_PER_AGENT = 8;
+    /** The calls of fewer agents need no spreading. */
+    private static final long MIN_AGENTS = 200;
+
+    private static final long MAX_SPREAD_MS = 40_000;
 
     private final Vertx vertx;
     private final Upstream upstream;
@@ -32,6 +40,7 @@ public final class MemberDiscovery {
     private final LongPredicate isSelf;
     private final Backoff retries = new Backoff(10, INTERVAL_MS / 2, new Random());
     private volatile @Nullable List<Member> last;
+    private volatile long spreadMs;
 
     /**
      * @param backend reads the member list through {@code upstream}
@@ -55,8 +64,25 @@ public final class MemberDiscovery {
         return known == null ? MemberQuery.send(backend) : Future.succeededFuture(known);
     }
 
+    /** Returns the time over which the agents of the cluster spread calls that all of them make; 0 if they are few. */
+    public long spreadMs() {
+        return spreadMs;
+    }
+
+    /** @param earlierMs the last result. It falls slowly, because a restarted member has few agents at first */
+    static long spreadMs(MemberListResponse list, long earlierMs) {
+        long agents = Math.min(Integer.MAX_VALUE, PrivateField.WATCH_STREAMS.of(list)) * list.getMembersCount();
+        long ms = Math.max(Math.min(MAX_SPREAD_MS, agents * SPREAD_MS_PER_AGENT), earlierMs * 3 / 4);
+        return ms < MIN_AGENTS * SPREAD_MS_PER_AGENT ? 0 : ms;
+    }
+
     private void refresh() {
-        MemberQuery.send(backend)
+        MemberQuery.withLoad(backend)
+                .map(list -> {
+                    spreadMs = spreadMs(list, spreadMs);
+                    upstream.spreadReturnOver(spreadMs);
+                    return list.getMembersList();
+                })
                 .andThen(members -> last = members.result())
                 .onSuccess(members -> upstream.setMembers(endpoints(members, isLocal())))
                 .onSuccess(guard::review)
@@ -64,7 +90,8 @@ public final class MemberDiscovery {
                     if (done.succeeded()) {
                         retries.reset();
                     }
-                    vertx.setTimer(done.succeeded() ? INTERVAL_MS : RETRY_MS + retries.nextDelayMs(), id -> refresh());
+                    long delayMs = done.succeeded() ? INTERVAL_MS : RETRY_MS + retries.nextDelayMs();
+                    vertx.setTimer(Math.max(delayMs, 2 * spreadMs), id -> refresh());
                 });
     }
 

@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.store.PrivateField;
 import dev.rollcall.storage.api.Member;
 import dev.rollcall.storage.api.MemberListRequest;
 import dev.rollcall.storage.api.MemberListResponse;
@@ -18,13 +19,21 @@ public final class MemberQuery {
     private MemberQuery() {}
 
     public static Future<List<Member>> send(Backend backend) {
-        byte[] request = MemberListRequest.getDefaultInstance().toByteArray();
+        return withLoad(backend).map(MemberListResponse::getMembersList);
+    }
+
+    /** Also asks for {@link PrivateField#WATCH_STREAMS}. */
+    static Future<MemberListResponse> withLoad(Backend backend) {
+        byte[] request = MemberListRequest.newBuilder()
+                .setUnknownFields(PrivateField.WATCH_STREAMS.with(1))
+                .build()
+                .toByteArray();
         return backend.unary(EtcdMethod.MEMBER_LIST, request, CONTEXT).compose(MemberQuery::parse);
     }
 
-    private static Future<List<Member>> parse(byte[] response) {
+    private static Future<MemberListResponse> parse(byte[] response) {
         try {
-            return Future.succeededFuture(MemberListResponse.parseFrom(response).getMembersList());
+            return Future.succeededFuture(MemberListResponse.parseFrom(response));
         } catch (InvalidProtocolBufferException e) {
             return Future.failedFuture(e);
         }

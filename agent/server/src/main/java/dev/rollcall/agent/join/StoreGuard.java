@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -31,7 +30,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class StoreGuard implements Admission {
     private static final Logger log = LoggerFactory.getLogger(StoreGuard.class);
-    private static final long REVIEW_ALL_NANOS = TimeUnit.MINUTES.toNanos(5);
+    /** With a review every 10 s, these take five minutes. */
+    private static final int REVIEWS_PER_ROUND = 30;
 
     private final Context context;
     private final Upstream upstream;
@@ -42,7 +42,7 @@ public final class StoreGuard implements Admission {
     private final Map<Endpoint, Long> confirmed = new HashMap<>();
 
     private Set<Endpoint> reported = Set.of();
-    private long reviewedAllNanos = System.nanoTime();
+    private long reviews;
 
     /**
      * @param join the endpoints that the operator has named
@@ -107,8 +107,7 @@ public final class StoreGuard implements Admission {
         context.runOnContext(v -> {
             choice.membersChanged(members);
             confirmed.values().retainAll(members.stream().map(Member::getID).toList());
-            if (System.nanoTime() - reviewedAllNanos > REVIEW_ALL_NANOS) {
-                reviewedAllNanos = System.nanoTime();
+            if (++reviews % REVIEWS_PER_ROUND == 0) {
                 confirmed.clear();
             }
             if (join.size() > 1) {

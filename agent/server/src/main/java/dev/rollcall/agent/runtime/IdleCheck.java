@@ -3,6 +3,8 @@ package dev.rollcall.agent.runtime;
 import io.vertx.core.Vertx;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
@@ -12,6 +14,8 @@ import java.util.function.LongSupplier;
  */
 public final class IdleCheck {
     private static final long PERIOD_MS = 1_000;
+    private static final long CLIENT_PERIOD_MS = 5_000;
+    private static final long FREED_BYTES = 1 << 20;
     static final int QUIET_PERIODS = 60;
     /** Most collections in a quiet minute. */
     static final int QUIET_COLLECTIONS = 2;
@@ -44,6 +48,21 @@ public final class IdleCheck {
                     idle.check();
                     return null;
                 }));
+    }
+
+    /** Returns the memory of a client agent whose table has given up the whole registry. Otherwise its heap hardly grows. */
+    public static void startForClient(Vertx vertx, LongSupplier tableBytes) {
+        AtomicLong highest = new AtomicLong();
+        vertx.setPeriodic(CLIENT_PERIOD_MS, id -> {
+            long bytes = tableBytes.getAsLong();
+            if (highest.accumulateAndGet(bytes, Math::max) - 2 * bytes > FREED_BYTES) {
+                highest.set(bytes);
+                vertx.executeBlocking(() -> {
+                    Optional.ofNullable(HeapSize.ofThisProcess()).ifPresent(HeapSize::shrink);
+                    return null;
+                });
+            }
+        });
     }
 
     /** Ends a period. */

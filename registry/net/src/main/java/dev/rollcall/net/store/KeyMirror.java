@@ -541,7 +541,8 @@ public final class KeyMirror<C> {
         } else if (queue != null) {
             queue.failed(this);
         }
-        schedule(backoff.nextDelayMs(), queue == null ? this::resume : () -> queue.add(this, this::resume));
+        long restMs = queue == null || reported || cause instanceof HistoryLostException ? 0 : queue.restMs();
+        schedule(restMs + backoff.nextDelayMs(), queue == null ? this::resume : () -> queue.add(this, this::resume));
         if (cause instanceof HistoryLostException) {
             revision = 0;
             if (mode == Mode.CHANGES) {

@@ -10,6 +10,8 @@ import java.util.function.Supplier;
  */
 public final class LeaseKeeper {
     private static final long CALL_TIMEOUT_MS = 5_000;
+    /** A busy member responds to renewals at this interval. Those that return in step with it wake it only once. */
+    private static final long STEP_MS = 50;
 
     private final EventLoop loop;
     private final Supplier<CompletionStage<Long>> renewal;
@@ -74,7 +76,8 @@ public final class LeaseKeeper {
     private void schedule(long delayMs) {
         if (!closed) {
             // Jitter, so that agents that started together do not renew at the same time.
-            timer = loop.after(Math.max(1, delayMs - loop.random().nextLong(delayMs / 8 + 1)), this::renewNow);
+            long ms = delayMs - loop.random().nextLong(delayMs / 8 + 1);
+            timer = loop.after(Math.max(1, ms < 20 * STEP_MS ? ms : ms - ms % STEP_MS), this::renewNow);
         }
     }
 }

@@ -6,25 +6,42 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
- * Lets many {@link KeyMirror}s of one agent try again in turn: one at a time while they fail, and more with each success.
+ * Lets many {@link KeyMirror}s of one agent try again in turn: one at a time while they fail, and several after a success.
  * Otherwise the mirrors of thousands of agents would keep restarted members too busy to elect a leader. Confined to its loop.
  */
 public final class RetryQueue {
-    private static final int SUCCESSES_PER_TURN = 10;
     private static final int MAX_TURNS = 16;
 
     private final EventLoop loop;
     private final Backoff backoff;
+    private final LongSupplier restMs;
     private final Map<Object, Runnable> waiting = new LinkedHashMap<>();
     private final Set<Object> running = new HashSet<>();
-    private int successes;
+    private boolean succeeding;
+    private long restEndNanos;
     private boolean paused;
 
-    public RetryQueue(EventLoop loop) {
+    /** @param restMs a mirror whose watch has ended waits for once to twice this time */
+    public RetryQueue(EventLoop loop, LongSupplier restMs) {
         this.loop = loop;
+        this.restMs = restMs;
+        this.restEndNanos = loop.nanoTime();
         this.backoff = new Backoff(KeyMirror.FIRST_BACKOFF_MS, KeyMirror.MAX_BACKOFF_MS, loop.random());
+    }
+
+    /** Returns the delay of a mirror whose watch has ended. The mirrors of one stream end together, and return together. */
+    long restMs() {
+        long nowNanos = loop.nanoTime();
+        long ms = restMs.getAsLong();
+        if (ms > 0 && nowNanos - restEndNanos > 0) {
+            restEndNanos =
+                    nowNanos + TimeUnit.MILLISECONDS.toNanos(ms + loop.random().nextLong(ms));
+        }
+        return Math.max(0, TimeUnit.NANOSECONDS.toMillis(restEndNanos - nowNanos));
     }
 
     /** Runs a retry when it is its turn. The turn lasts until {@link #succeeded}, {@link #failed} or {@link #leave}. */
@@ -35,7 +52,7 @@ public final class RetryQueue {
 
     void succeeded(Object mirror) {
         if (running.remove(mirror)) {
-            successes = waiting.isEmpty() ? 0 : successes + 1;
+            succeeding = !waiting.isEmpty();
             backoff.reset();
             loop.run(this::next);
         }
@@ -43,7 +60,7 @@ public final class RetryQueue {
 
     void failed(Object mirror) {
         if (running.remove(mirror) && !paused) {
-            successes = 0;
+            succeeding = false;
             paused = true;
             loop.after(backoff.nextDelayMs(), () -> {
                 paused = false;
@@ -60,9 +77,7 @@ public final class RetryQueue {
     }
 
     private void next() {
-        while (!paused
-                && !waiting.isEmpty()
-                && running.size() < Math.min(MAX_TURNS, 1 + successes / SUCCESSES_PER_TURN)) {
+        while (!paused && !waiting.isEmpty() && running.size() < (succeeding ? MAX_TURNS : 1)) {
             Object mirror = waiting.keySet().iterator().next();
             running.add(mirror);
             Objects.requireNonNull(waiting.remove(mirror)).run();

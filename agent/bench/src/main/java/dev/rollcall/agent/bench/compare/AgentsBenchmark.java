@@ -24,9 +24,13 @@ import java.util.stream.Collectors;
 public final class AgentsBenchmark implements AutoCloseable {
     /** As in {@code AgentFleet}. */
     private static final int INSTANCES_PER_AGENT = 10;
+    /** As in {@code AgentFleet}. */
+    private static final int RECOVERY_SECONDS = 240;
 
     private static final Path MEMORY = Path.of("/dev/shm");
     private static final int WARM_UP = 20;
+    /** Agents on hosts of their own notice the end of the voters at once. In one process, thousands need this long. */
+    private static final int DOWN_SECONDS = 5;
     /** Longer than the time in which an agent joins several changes of a service. */
     private static final long PAUSE_MS = 100;
 
@@ -68,10 +72,11 @@ public final class AgentsBenchmark implements AutoCloseable {
             rest(seconds);
             changes(fleet, "CHANGE", "ten agents", changes);
             changes(fleet, "COMMON", "all agents", Math.max(1, changes / 5));
-            restart(fleet);
             phase(fleet, "REDEPLOY", "replacement of each instance, until each agent knows it");
+            double loadedMb = voters.residentMb();
+            restart(fleet);
             row("lists that lacked a healthy instance at any time", "%d", fleet.lost);
-            row("memory of a voter at the end, MB", "%.0f; %.0f without agents", voters.residentMb(), emptyMb);
+            row("memory of a voter before the restart, MB", "%.0f; %.0f without agents", loadedMb, emptyMb);
             row("CPU of the agents' process, s", "%.0f", ProcFiles.cpuUs(process.pid()) / US_PER_S);
             return table.toString();
         } catch (IOException e) {
@@ -128,12 +133,15 @@ public final class AgentsBenchmark implements AutoCloseable {
         for (int i = 0; i < voters.size(); i++) {
             voters.member(i).awaitExit();
         }
+        TimeUnit.SECONDS.sleep(DOWN_SECONDS);
         voters.restartEnded();
-        fleet.run("RECOVER");
+        if (fleet.run("RECOVER") >= TimeUnit.SECONDS.toNanos(RECOVERY_SECONDS)) {
+            row("all voters killed and restarted, until all agents are current, s", "more than %d", RECOVERY_SECONDS);
+            return;
+        }
         row(
-                "all voters killed and restarted, until all agents are current, s",
-                "%.1f",
-                (System.nanoTime() - killedNanos) / NANOS_PER_S);
+                "all voters killed and restarted %d s later, until all agents are current, s",
+                "%.1f", DOWN_SECONDS, (System.nanoTime() - killedNanos) / NANOS_PER_S);
         fleet.run("COMMON");
     }
 
@@ -165,9 +173,13 @@ public final class AgentsBenchmark implements AutoCloseable {
         String join = voters.endpoints().stream().map(Object::toString).collect(Collectors.joining(","));
         List<String> command = List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                // A pause of this process would be one of all agents.
-                "-XX:+UseG1GC",
-                "-XX:MaxGCPauseMillis=20",
+                // Short collections only: a long pause would end the leases of all agents.
+                "-XX:+UseParallelGC",
+                "-XX:-UseAdaptiveSizePolicy",
+                "-XX:MaxTenuringThreshold=1",
+                "-XX:NewRatio=15",
+                "-XX:MetaspaceSize=256m",
+                "-XX:InitialRAMPercentage=50",
                 "-XX:MaxRAMPercentage=50",
                 "-cp",
                 System.getProperty("java.class.path") + File.pathSeparator + fleetJar(),

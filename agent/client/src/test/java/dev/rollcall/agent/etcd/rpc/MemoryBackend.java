@@ -157,6 +157,7 @@ public final class MemoryBackend implements Backend {
                 StatusResponse.newBuilder()
                         .setHeader(store.header())
                         .setVersion("3.6.0")
+                        .setLeader(1)
                         .setDbSize(4096)
                         .setDbSizeInUse(4096)
                         .build();

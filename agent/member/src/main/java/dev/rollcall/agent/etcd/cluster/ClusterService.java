@@ -3,9 +3,11 @@ package dev.rollcall.agent.etcd.cluster;
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.etcd.common.OpenStreams;
 import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.agent.etcd.common.StoreViews;
 import dev.rollcall.agent.etcd.common.Writes;
+import dev.rollcall.agent.store.PrivateField;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.Member;
 import dev.rollcall.storage.api.MemberAddRequest;
@@ -72,19 +74,19 @@ public final class ClusterService {
         return shared.writes().change(CommandKind.MEMBER_UPDATE, checked.toByteArray(), context);
     }
 
-    public Future<byte[]> list(MemberListRequest request, CallContext context) {
+    public Future<byte[]> list(MemberListRequest request, CallContext context, OpenStreams streams) {
         return request.getLinearizable()
-                ? shared.awaitReadIndex(context).map(now -> members())
-                : Future.succeededFuture(members());
+                ? shared.awaitReadIndex(context).map(now -> members(request, streams))
+                : Future.succeededFuture(members(request, streams));
     }
 
-    private byte[] members() {
-        return shared.headers()
-                .response(
-                        Writes.NO_REVISION,
-                        MemberListResponse.newBuilder()
-                                .addAllMembers(store.members().messages())
-                                .build());
+    private byte[] members(MemberListRequest request, OpenStreams streams) {
+        MemberListResponse.Builder list =
+                MemberListResponse.newBuilder().addAllMembers(store.members().messages());
+        if (PrivateField.WATCH_STREAMS.of(request) != 0) {
+            list.setUnknownFields(PrivateField.WATCH_STREAMS.with(streams.watchStreams()));
+        }
+        return shared.headers().response(Writes.NO_REVISION, list.build());
     }
 
     /** Sorts and normalizes URLs, so that equal URLs are equal strings. */

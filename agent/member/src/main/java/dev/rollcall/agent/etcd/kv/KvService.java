@@ -1,5 +1,6 @@
 package dev.rollcall.agent.etcd.kv;
 
+import com.google.protobuf.Message;
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.etcd.common.Quota;
@@ -14,6 +15,7 @@ import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.RangeRequest;
+import dev.rollcall.storage.api.ResponseHeader;
 import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.apply.RequestChecks;
@@ -110,10 +112,8 @@ public final class KvService {
     }
 
     private byte[] response(RangeRequest request, RangeResult result) {
-        long revision = result.revision();
         return ResponseHeaders.response(
-                StoreIds.isAsked(request) ? headers.identified(revision) : headers.at(revision),
-                result.body().build());
+                header(request, result.revision()), result.body().build());
     }
 
     public Future<byte[]> put(byte[] body, CallContext context) {
@@ -149,12 +149,17 @@ public final class KvService {
         KvStore kv = store.kv();
         ReadTxnResult result = kv.readTxnIfLight(request);
         return result != null
-                ? Future.succeededFuture(response(result))
-                : shared.workers().run(growth -> response(kv.readTxn(request, growth)));
+                ? Future.succeededFuture(response(request, result))
+                : shared.workers().run(growth -> response(request, kv.readTxn(request, growth)));
     }
 
-    private byte[] response(ReadTxnResult result) {
-        return headers.response(result.revision(), result.body().build());
+    private byte[] response(TxnRequest request, ReadTxnResult result) {
+        return ResponseHeaders.response(
+                header(request, result.revision()), result.body().build());
+    }
+
+    private ResponseHeader header(Message request, long revision) {
+        return StoreIds.isAsked(request) ? headers.identified(revision) : headers.at(revision);
     }
 
     public Future<byte[]> compact(byte[] body, CallContext context) {

@@ -7,6 +7,8 @@ import dev.rollcall.agent.etcd.common.OpenStreams;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.ServedStream;
 import dev.rollcall.agent.member.api.LeaseClock;
+import dev.rollcall.agent.member.api.MemberInfo;
+import dev.rollcall.agent.store.StoreIds;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.LeaseKeepAliveRequest;
@@ -32,11 +34,14 @@ final class KeepAliveStream extends ServedStream {
     private static final class Renewal {
         final ResponseHeader header;
         final long leaseId;
+        /** The response has the id of the store if this index is applied by then. */
+        final long identifiedFrom;
 
         @Nullable
         AsyncResult<Long> ttl;
 
-        Renewal(ResponseHeader header, long leaseId) {
+        Renewal(ResponseHeader header, long leaseId, long identifiedFrom) {
+            this.identifiedFrom = identifiedFrom;
             this.header = header;
             this.leaseId = leaseId;
         }
@@ -45,6 +50,7 @@ final class KeepAliveStream extends ServedStream {
     private final LeaseClock clock;
     private final LongConsumer access;
     private final ResponseHeaders headers;
+    private final MemberInfo info;
     private final LongSupplier revision;
     private final int pendingMax;
     private final OpenStreams openStreams;
@@ -58,6 +64,7 @@ final class KeepAliveStream extends ServedStream {
             LeaseClock clock,
             LongConsumer access,
             ResponseHeaders headers,
+            MemberInfo info,
             LongSupplier revision,
             int pendingMax,
             OpenStreams openStreams,
@@ -66,6 +73,7 @@ final class KeepAliveStream extends ServedStream {
         this.clock = clock;
         this.access = access;
         this.headers = headers;
+        this.info = info;
         this.revision = revision;
         this.pendingMax = pendingMax;
         this.openStreams = openStreams;
@@ -82,9 +90,13 @@ final class KeepAliveStream extends ServedStream {
             return;
         }
         try {
-            long id = Requests.parse(LeaseKeepAliveRequest.parser(), message).getID();
+            LeaseKeepAliveRequest request = Requests.parse(LeaseKeepAliveRequest.parser(), message);
+            long id = request.getID();
             access.accept(id);
-            Renewal renewal = new Renewal(headers.at(revision.getAsLong()), id);
+            Renewal renewal = new Renewal(
+                    headers.at(revision.getAsLong()),
+                    id,
+                    StoreIds.isAsked(request) ? info.commitIndex() : Long.MAX_VALUE);
             pending.add(renewal);
             boolean periodic = System.nanoTime() - activeNanos >= PAUSE_NANOS;
             (periodic ? clock.renewPeriodic(id) : clock.renew(id)).onComplete(ttl -> {
@@ -118,7 +130,9 @@ final class KeepAliveStream extends ServedStream {
                     .setID(renewal.leaseId)
                     .setTTL(ttl.result())
                     .build();
-            sink.send(ResponseHeaders.response(renewal.header, body));
+            boolean identified = info.appliedIndex() >= renewal.identifiedFrom;
+            sink.send(ResponseHeaders.response(
+                    identified ? StoreIds.with(renewal.header, info.storeId()) : renewal.header, body));
         }
         if (halfClosed) {
             end(null);

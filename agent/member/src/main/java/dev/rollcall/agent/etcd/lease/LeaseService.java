@@ -157,6 +157,7 @@ public final class LeaseService {
                 clock,
                 lease -> access.check(context, user -> user.checkLeaseRenewal(lease)),
                 headers,
+                shared.member().info(),
                 () -> store.kv().revision(),
                 shared.limits().pendingResponses(),
                 openStreams,

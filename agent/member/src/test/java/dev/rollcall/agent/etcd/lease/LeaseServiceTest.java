@@ -17,6 +17,7 @@ import dev.rollcall.agent.etcd.LimitsBuilder;
 import dev.rollcall.agent.etcd.MemberBackendFixture;
 import dev.rollcall.agent.etcd.TestSink;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
+import dev.rollcall.agent.store.StoreIds;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.api.EtcdError;
@@ -217,6 +218,21 @@ class LeaseServiceTest {
         local.send(stream, keepAlive(78));
         assertEquals(30, next(sink).getTTL());
         assertFalse(sink.ended.isDone());
+    }
+
+    @Test
+    void onlyARenewalThatAsksLearnsThatTheMemberIsCurrent() {
+        grant(9, 10);
+        TestSink sink = new TestSink();
+        StreamCall stream = local.open(EtcdMethod.LEASE_KEEP_ALIVE, CallContext.INTERNAL, sink);
+        LeaseKeepAliveRequest asking = StoreIds.ask(keepAlive(9).toBuilder()).build();
+        local.send(stream, keepAlive(9));
+        assertEquals(0, StoreIds.of(next(sink).getHeader()));
+        local.send(stream, asking);
+        assertEquals(FakeMember.STORE, StoreIds.of(next(sink).getHeader()));
+        local.member.commitAhead = 1;
+        local.send(stream, asking);
+        assertEquals(0, StoreIds.of(next(sink).getHeader()));
     }
 
     @Test

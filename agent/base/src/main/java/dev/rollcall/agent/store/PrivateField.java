@@ -1,0 +1,34 @@
+package dev.rollcall.agent.store;
+
+import com.google.protobuf.Message;
+import com.google.protobuf.UnknownFieldSet;
+import java.util.List;
+
+/** Numbers that agents add to etcd's messages. A member adds one to a response only if the request has it too. */
+public enum PrivateField {
+    /** See {@link StoreIds}. */
+    STORE_ID(1_000),
+    /** In a member list: the open watch streams of the member, which is about the number of agents that use it. */
+    WATCH_STREAMS(1_001);
+
+    private final int number;
+
+    PrivateField(int number) {
+        this.number = number;
+    }
+
+    /** Returns the unknown fields of a message that has this field only. */
+    public UnknownFieldSet with(long value) {
+        return UnknownFieldSet.newBuilder()
+                .addField(
+                        number,
+                        UnknownFieldSet.Field.newBuilder().addFixed64(value).build())
+                .build();
+    }
+
+    /** Returns 0 if the message lacks the field. */
+    public long of(Message message) {
+        List<Long> values = message.getUnknownFields().getField(number).getFixed64List();
+        return values.isEmpty() ? 0 : values.get(0);
+    }
+}
