@@ -78,7 +78,7 @@ END {
         # A full endpoint table must fit into the old generation. Otherwise each collection is a full one.
         if (!voter && heap <= 80 && names !~ /NewSize|NewRatio/) add("MaxNewSize=" size(max(4, heap / 7)))
         # The young generation of an idle client agent is a tenth of its private memory.
-        if (!voter && names !~ /NewSize|NewRatio/) add("NewRatio=3")
+        if (!voter && names !~ /NewSize|NewRatio/) add("NewRatio=6")
         # Garbage that a full collection leaves in place would enlarge a small heap.
         if (!voter) add("MarkSweepAlwaysCompactCount=1")
         # A load caches each log entry, event and value for about a second. Survivor spaces with room for them keep this

@@ -30,7 +30,7 @@ public record EtcdLimits(
 
     /** The same values as in etcd where etcd has the limit. */
     public static final EtcdLimits DEFAULT =
-            new EtcdLimits(128, MIB * 3 / 2, 7_000, 5_000, 1_000, 64 * MIB, 10_000, 64 * MIB, 3_000, Watch.DEFAULT);
+            new EtcdLimits(128, MIB * 3 / 2, 7_000, 100_000, 1_000, 64 * MIB, 10_000, 64 * MIB, 3_000, Watch.DEFAULT);
 
     /**
      * Limits of watches.

@@ -40,8 +40,11 @@ import org.jspecify.annotations.Nullable;
 public final class Proposals implements Proposer, RaftComponent {
     /** Limit of pending commands. More are refused. */
     static final int MAX_WAITING = 100_000;
-    /** Limit of committed but unapplied entries. Above it new commands are refused, as in etcd (apply gap). */
-    static final int MAX_APPLY_GAP = 5_000;
+    /**
+     * Limit of committed but unapplied entries. Above it new commands are refused. A busy follower exceeds etcd's 5,000 in the
+     * pause of one garbage collection.
+     */
+    static final int MAX_APPLY_GAP = 100_000;
 
     /** A command is small if it takes at most this fraction of {@link #maxWaitingBytes}. */
     private static final int SMALL_PART = 128;

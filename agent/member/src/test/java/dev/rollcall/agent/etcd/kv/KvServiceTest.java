@@ -242,11 +242,11 @@ class KvServiceTest {
 
     @Test
     void refusesWritesDuringBacklog() {
-        local.member.commitAhead = 5_001;
+        local.member.commitAhead = 100_001;
         assertError(
                 EtcdError.TOO_MANY_REQUESTS,
                 local.fail(EtcdMethod.PUT, putOf("a", "x").build()));
-        local.member.commitAhead = 5_000;
+        local.member.commitAhead = 100_000;
         assertEquals(2, local.put("a", "x"));
     }
 
