@@ -97,6 +97,11 @@ public final class LeaseTable {
         return lease == null ? null : Collections.unmodifiableNavigableSet(lease.keys);
     }
 
+    boolean hasKeyWithPrefix(long id, byte[] prefix) {
+        byte[] key = existing(id).keys.ceiling(prefix);
+        return key != null && Arrays.equals(key, 0, Math.min(key.length, prefix.length), prefix, 0, prefix.length);
+    }
+
     /** Number of keys attached to a lease, at most {@code limit}; 0 if there is no such lease. */
     int countKeys(long id, int limit) {
         Lease lease = leases.get(id);

@@ -21,9 +21,6 @@ import org.jspecify.annotations.Nullable;
  * then {@value #EXPIRY_KEYS_PER_TICK} keys a tick. An expired lease can still be renewed until it is returned by
  * {@link #tick}.
  *
- * <p>After an outage, thousands of holders cannot all return within their TTL. While late ones keep arriving, the leases of
- * earlier terms do not expire. A usual election has no late holders, and delays nothing.
- *
  * <p>A renewal only moves the deadline. The timer is moved in the queue when its old position is due, so a renewal
  * costs one map lookup.
  */
@@ -47,13 +44,6 @@ public final class Lessor {
     /** Delay before an expiry that was not applied is retried. */
     static final int RETRY_TICKS = 50;
 
-    /** Time for others that each holder gains whose first renewal comes later than half its TTL after the election. */
-    static final int TICKS_PER_LATE_HOLDER = 10;
-    /** Longest wait for the next late holder. */
-    static final int MAX_WAIT_TICKS = 10 * TICKS_PER_SECOND;
-    /** Time after an election from which no holder is awaited. */
-    static final int RETURN_TICKS = 300 * TICKS_PER_SECOND;
-
     private static final class LeaseTimer {
         final LeaseRow row;
         /** Holds the deadline, which {@link LeaseTable} reads. */
@@ -62,10 +52,6 @@ public final class Lessor {
         long queuedAt;
 
         boolean expiring;
-        /** Whether the lease is from an earlier term. */
-        boolean inherited;
-
-        boolean renewed;
 
         LeaseTimer(LeaseTable.Lease lease, long deadline) {
             this.row = lease.row;
@@ -89,8 +75,7 @@ public final class Lessor {
             new TreeSet<>(Comparator.<LeaseTimer>comparingLong(c -> c.queuedAt).thenComparingLong(c -> c.row.id()));
     private List<LeaseTimer> inFlight = List.of();
     private long now;
-    private long electedAt;
-    private long awaitedUntil;
+    private ReturningAgents agents = new ReturningAgents(0);
     private long term;
     private boolean leading;
     /** Keys that may expire now; negative after a lease with more keys than allowed. */
@@ -102,15 +87,14 @@ public final class Lessor {
 
     /**
      * Starts a timer with the full TTL for every lease. Called when this member is the leader and has applied the no-op
-     * entry of its term. If many leases would expire together, later ones are delayed.
+     * entry of its term. If many leases would expire together, later ones are delayed; see also {@link
+     * ReturningAgents}.
      */
     public void becomeLeader(long leaderTerm) {
         resign();
         leading = true;
         allowance = EXPIRY_BURST_KEYS;
         term = leaderTerm;
-        electedAt = now;
-        awaitedUntil = now;
         List<LeaseRow> rows = new ArrayList<>(table.rows());
         rows.sort(Comparator.comparingLong(LeaseRow::ttlSeconds).thenComparingLong(LeaseRow::id));
         long windowStart = 0;
@@ -125,7 +109,10 @@ public final class Lessor {
                 inWindow = 0;
             }
             inWindow++;
-            startTimer(row, Math.max(deadline, windowStart)).inherited = true;
+            startTimer(row, Math.max(deadline, windowStart));
+            if (table.hasKeyWithPrefix(row.id(), ReturningAgents.INSTANCES)) {
+                agents.await(row.id());
+            }
         }
     }
 
@@ -133,6 +120,7 @@ public final class Lessor {
     public void resign() {
         leading = false;
         term = 0;
+        agents = new ReturningAgents(now);
         timers.clear();
         queue.clear();
         inFlight = List.of();
@@ -163,12 +151,8 @@ public final class Lessor {
         if (timer.expiring) {
             return EXPIRING;
         }
-        if (timer.inherited && !timer.renewed && now - electedAt > timer.row.ttlSeconds() * TICKS_PER_SECOND / 2) {
-            long latest = Math.min(now + MAX_WAIT_TICKS, electedAt + RETURN_TICKS);
-            awaitedUntil = Math.min(latest, Math.max(awaitedUntil, now) + TICKS_PER_LATE_HOLDER);
-        }
-        timer.renewed = true;
         timer.setDeadline(Math.max(timer.deadline(), fullDeadline(timer.row)));
+        agents.renewed(leaseId, timer.row.ttlSeconds(), now);
         table.counts().renew();
         return timer.row.ttlSeconds();
     }
@@ -221,8 +205,8 @@ public final class Lessor {
     private @Nullable LeaseTimer nextDue() {
         while (!queue.isEmpty() && queue.first().queuedAt <= now) {
             LeaseTimer first = queue.first();
-            if (first.inherited && first.deadline() < awaitedUntil) {
-                first.setDeadline(awaitedUntil);
+            if (first.deadline() <= now && agents.holds(first.row.id(), now)) {
+                first.setDeadline(now + TICKS_PER_SECOND);
             }
             if (first.deadline() <= now) {
                 return first;
@@ -262,14 +246,14 @@ public final class Lessor {
         LeaseTimer removed = timers.remove(leaseId);
         if (removed != null) {
             queue.remove(removed);
+            agents.ended(leaseId);
         }
     }
 
-    private LeaseTimer startTimer(LeaseRow row, long deadline) {
+    private void startTimer(LeaseRow row, long deadline) {
         LeaseTimer timer = new LeaseTimer(table.existing(row.id()), deadline);
         timers.put(row.id(), timer);
         queue.add(timer);
-        return timer;
     }
 
     /** One tick more than the TTL, because the current tick has already begun. */

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.storage.row.LeaseRow;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -43,51 +44,53 @@ class LessorTest {
     }
 
     @Test
-    void leasesWaitWhileLateHoldersReturnAfterAnOutage() {
-        for (long id = 1; id <= 3_001; id++) {
+    void instancesWaitForAgentsThatReturnSlowlyAfterAnOutage() {
+        agents(1_001);
+        grant(2_000, 2);
+        lessor.becomeLeader(5);
+        assertEquals(List.of(2_000L), ticks(30 * SECOND), "only the lease without instances");
+        table.remove(2_000);
+        lessor.revoked(2_000);
+        lessor.expiryDone();
+
+        for (long id = 1; id <= 1_000; id++) {
+            assertEquals(10, lessor.renew(id));
+            assertEquals(List.of(), ticks(2));
+        }
+        assertEquals(List.of(), ticks(40 * SECOND));
+        LongStream.rangeClosed(1, 1_000).forEach(lessor::renew);
+        assertEquals(List.of(1_001L), ticks(7 * SECOND));
+    }
+
+    @Test
+    void usualElectionDelaysNoInstances() {
+        agents(750);
+        lessor.becomeLeader(5);
+        ticks(3 * SECOND);
+        LongStream.rangeClosed(251, 750).forEach(lessor::renew);
+        assertEquals(250, ticks(7 * SECOND + 1).size());
+    }
+
+    @Test
+    void agentsThatNeverReturnAreAwaitedForALimitedTime() {
+        agents(250);
+        lessor.becomeLeader(5);
+        assertEquals(List.of(), ticks(25 * SECOND));
+        assertEquals(250, ticks(SECOND).size());
+    }
+
+    @Test
+    void fewAgentsAreNotAwaited() {
+        agents(ReturningAgents.MIN_LEASES - 1);
+        lessor.becomeLeader(5);
+        assertEquals(ReturningAgents.MIN_LEASES - 1, ticks(10 * SECOND + 1).size());
+    }
+
+    private void agents(int count) {
+        for (long id = 1; id <= count; id++) {
             grant(id, 10);
+            table.attach(id, ("rollcall/instances/web/" + id).getBytes(StandardCharsets.US_ASCII));
         }
-        lessor.becomeLeader(5);
-        for (long returned = 1; returned <= 3_000; returned++) {
-            lessor.renew(returned);
-            for (long id = returned - 300; id > 0; id -= 300) {
-                lessor.renew(id);
-            }
-            assertEquals(List.of(), ticks(1));
-        }
-        for (int second = 0; second < 11; second++) {
-            LongStream.rangeClosed(1, 3_000).forEach(lessor::renew);
-            assertEquals(second == 9 ? List.of(3_001L) : List.of(), ticks(SECOND));
-        }
-    }
-
-    @Test
-    void punctualHoldersAndNewLeasesDelayNothing() {
-        grant(1, 2);
-        LongStream.rangeClosed(2, 500).forEach(id -> grant(id, 60));
-        lessor.becomeLeader(5);
-        ticks(2 * SECOND);
-        LongStream.rangeClosed(2, 250).forEach(lessor::renew);
-        assertEquals(List.of(1L), ticks(1));
-        applied(1);
-
-        ticks(30 * SECOND);
-        LongStream.rangeClosed(251, 500).forEach(lessor::renew);
-        grant(501, 2);
-        assertEquals(List.of(501L), ticks(2 * SECOND + 1));
-    }
-
-    @Test
-    void lateHoldersDelayALeaseForFiveMinutesAtMost() {
-        LongStream.rangeClosed(1, 4_000).forEach(id -> grant(id, 10));
-        lessor.becomeLeader(5);
-        int elapsed = 0;
-        for (long returned = 2; ticks(1).isEmpty(); elapsed++) {
-            if (elapsed % (Lessor.TICKS_PER_LATE_HOLDER - 2) == 0) {
-                lessor.renew(returned++);
-            }
-        }
-        assertEquals(Lessor.RETURN_TICKS, elapsed, Lessor.TICKS_PER_LATE_HOLDER);
     }
 
     @Test
