@@ -316,7 +316,8 @@ public final class Agent {
         if (config.identity().role() != ConfiguredRole.CLIENT) {
             IdleCheck.start(vertx);
         } else {
-            IdleCheck.startForClient(vertx, discovery.registry().table()::heapBytes);
+            IdleCheck.startForClient(
+                    vertx, () -> discovery.registry().table().snapshot().holdsAll());
         }
         serving = true;
         vertx.runOnContext(v -> announceReady(created, progressTimer));

@@ -53,7 +53,7 @@ final class StoreLink {
 
     KeyValue keyValue() {
         return proxy(KeyValue.class, (link, method, arguments) -> {
-            if (method.getName().equals("scan")) {
+            if (List.of("scan", "spreadMs", "onConfirmed").contains(method.getName())) {
                 return InvocationHandler.invokeDefault(link, method, arguments);
             }
             if (method.getReturnType() == Watch.class) {

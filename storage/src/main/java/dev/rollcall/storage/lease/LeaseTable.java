@@ -1,6 +1,7 @@
 package dev.rollcall.storage.lease;
 
 import dev.rollcall.storage.row.LeaseRow;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -17,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * only the apply thread writes.
  */
 public final class LeaseTable {
+    private static final byte[] INSTANCES = "rollcall/instances/".getBytes(StandardCharsets.US_ASCII);
+
     /** Measured heap use of a lease, here and in the leader's {@link Lessor}. */
     private static final int LEASE_BYTES = 340;
 
@@ -32,6 +35,12 @@ public final class LeaseTable {
 
         private Lease(LeaseRow row) {
             this.row = row;
+        }
+
+        boolean hasInstances() {
+            byte[] key = keys.ceiling(INSTANCES);
+            return key != null
+                    && Arrays.equals(key, 0, Math.min(key.length, INSTANCES.length), INSTANCES, 0, INSTANCES.length);
         }
     }
 
@@ -97,9 +106,9 @@ public final class LeaseTable {
         return lease == null ? null : Collections.unmodifiableNavigableSet(lease.keys);
     }
 
-    boolean hasKeyWithPrefix(long id, byte[] prefix) {
-        byte[] key = existing(id).keys.ceiling(prefix);
-        return key != null && Arrays.equals(key, 0, Math.min(key.length, prefix.length), prefix, 0, prefix.length);
+    /** Counts the leases that have an instance of a service. It visits all leases. */
+    public long countWithInstances() {
+        return leases.values().stream().filter(Lease::hasInstances).count();
     }
 
     /** Number of keys attached to a lease, at most {@code limit}; 0 if there is no such lease. */

@@ -110,7 +110,7 @@ public final class Lessor {
             }
             inWindow++;
             startTimer(row, Math.max(deadline, windowStart));
-            if (table.hasKeyWithPrefix(row.id(), ReturningAgents.INSTANCES)) {
+            if (table.existing(row.id()).hasInstances()) {
                 agents.await(row.id());
             }
         }

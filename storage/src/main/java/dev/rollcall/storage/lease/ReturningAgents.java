@@ -1,8 +1,7 @@
 package dev.rollcall.storage.lease;
 
-import java.nio.charset.StandardCharsets;
-import java.util.HashMap;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * Delays the expiry of the leases of instances after an outage, because thousands of agents cannot all return within their TTL.
@@ -10,7 +9,7 @@ import java.util.Map;
  * and nothing is delayed. One for each term of a leader; times are ticks of the {@link Lessor}.
  */
 final class ReturningAgents {
-    static final byte[] INSTANCES = "rollcall/instances/".getBytes(StandardCharsets.US_ASCII);
+
     /** Fewer agents return at once. */
     static final int MIN_LEASES = 200;
 
@@ -22,7 +21,7 @@ final class ReturningAgents {
     private static final int MAX_GAP_TICKS = 45 * Lessor.TICKS_PER_SECOND;
 
     /** Whether each lease was renewed. */
-    private final Map<Long, Boolean> leases = new HashMap<>();
+    private final Map<Long, Boolean> leases = new TreeMap<>();
 
     private final long electedAt;
     private int missing;

@@ -65,6 +65,9 @@ class LessorTest {
     @Test
     void usualElectionDelaysNoInstances() {
         agents(750);
+        grant(1_000, 60);
+        attach(1_000, 1);
+        assertEquals(750, table.countWithInstances());
         lessor.becomeLeader(5);
         ticks(3 * SECOND);
         LongStream.rangeClosed(251, 750).forEach(lessor::renew);

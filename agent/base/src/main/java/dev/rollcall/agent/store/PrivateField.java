@@ -8,8 +8,8 @@ import java.util.List;
 public enum PrivateField {
     /** See {@link StoreIds}. */
     STORE_ID(1_000),
-    /** In a member list: the open watch streams of the member, which is about the number of agents that use it. */
-    WATCH_STREAMS(1_001);
+    /** In a member list: about how many agents with instances the cluster has. */
+    AGENTS(1_001);
 
     private final int number;
 

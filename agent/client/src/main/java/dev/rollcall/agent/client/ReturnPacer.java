@@ -6,8 +6,8 @@ import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.StatusResponse;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -26,15 +26,15 @@ final class ReturnPacer {
 
     private static final long QUICK_MS = 1_000;
 
-    private final Vertx vertx;
+    private final Context context;
     private final EndpointSet endpoints;
     private final RandomGenerator random;
     private volatile long spreadMs;
     private volatile long patientUntilNanos = System.nanoTime();
     private volatile boolean closed;
 
-    ReturnPacer(Vertx vertx, EndpointSet endpoints, RandomGenerator random) {
-        this.vertx = vertx;
+    ReturnPacer(Context context, EndpointSet endpoints, RandomGenerator random) {
+        this.context = context;
         this.endpoints = endpoints;
         this.random = random;
     }
@@ -67,7 +67,8 @@ final class ReturnPacer {
 
     private void awaitTurn(long delayMs) {
         endpoints.clients().forEach(EndpointClient::abandon);
-        vertx.setTimer(delayMs, id -> attempt(new ArrayList<>(endpoints.clients())));
+        context.runOnContext(v ->
+                context.owner().setTimer(delayMs, id -> attempt(new ArrayList<>(endpoints.clients()))));
     }
 
     private void attempt(List<EndpointClient> untried) {

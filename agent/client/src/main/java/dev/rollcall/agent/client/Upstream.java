@@ -120,7 +120,7 @@ public final class Upstream implements Backend {
             clients.put(endpoint, newClient(endpoint));
         }
         this.set = new EndpointSet(order.stream().map(this::client).toList(), random);
-        this.pacer = new ReturnPacer(vertx, set, random);
+        this.pacer = new ReturnPacer(vertx.getOrCreateContext(), set, random);
         if (origin == null) {
             ticker.start();
         }

@@ -120,7 +120,7 @@ public final class MemberBackend implements Backend, AutoCloseable {
         this.shared = new SharedComponents(parts, limits, headers, access, writes, quota, readWorkers);
         this.kv = new KvService(vertx, shared);
         this.leases = new LeaseService(shared);
-        this.cluster = new ClusterService(shared);
+        this.cluster = new ClusterService(shared, openStreams);
         this.maintenance = new MaintenanceService(vertx, shared, hashWorkers);
         this.auth = authentication.service(shared);
         this.unsubscribe = parts.committedLog().onPublished(this::published);
@@ -207,7 +207,7 @@ public final class MemberBackend implements Backend, AutoCloseable {
             case MEMBER_REMOVE -> cluster.remove(Requests.parse(MemberRemoveRequest.parser(), body), context);
             case MEMBER_UPDATE -> cluster.update(Requests.parse(MemberUpdateRequest.parser(), body), context);
             case MEMBER_PROMOTE -> cluster.promote(Requests.parse(MemberPromoteRequest.parser(), body), context);
-            case MEMBER_LIST -> cluster.list(Requests.parse(MemberListRequest.parser(), body), context, openStreams);
+            case MEMBER_LIST -> cluster.list(Requests.parse(MemberListRequest.parser(), body), context);
             case MOVE_LEADER -> maintenance.moveLeader(Requests.parse(MoveLeaderRequest.parser(), body), context);
             case ALARM -> maintenance.alarm(body, context);
             case DEFRAGMENT -> maintenance.defragment();

@@ -71,7 +71,7 @@ public final class MemberDiscovery {
 
     /** @param earlierMs the last result. It falls slowly, because a restarted member has few agents at first */
     static long spreadMs(MemberListResponse list, long earlierMs) {
-        long agents = Math.min(Integer.MAX_VALUE, PrivateField.WATCH_STREAMS.of(list)) * list.getMembersCount();
+        long agents = Math.min(Integer.MAX_VALUE, PrivateField.AGENTS.of(list));
         long ms = Math.max(Math.min(MAX_SPREAD_MS, agents * SPREAD_MS_PER_AGENT), earlierMs * 3 / 4);
         return ms < MIN_AGENTS * SPREAD_MS_PER_AGENT ? 0 : ms;
     }

@@ -22,10 +22,10 @@ public final class MemberQuery {
         return withLoad(backend).map(MemberListResponse::getMembersList);
     }
 
-    /** Also asks for {@link PrivateField#WATCH_STREAMS}. */
+    /** Also asks for {@link PrivateField#AGENTS}. */
     static Future<MemberListResponse> withLoad(Backend backend) {
         byte[] request = MemberListRequest.newBuilder()
-                .setUnknownFields(PrivateField.WATCH_STREAMS.with(1))
+                .setUnknownFields(PrivateField.AGENTS.with(1))
                 .build()
                 .toByteArray();
         return backend.unary(EtcdMethod.MEMBER_LIST, request, CONTEXT).compose(MemberQuery::parse);

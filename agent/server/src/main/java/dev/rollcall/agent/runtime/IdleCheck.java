@@ -4,8 +4,11 @@ import io.vertx.core.Vertx;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Returns memory of a voter to the operating system when a load has ended, that is, after a minute with hardly any
@@ -15,7 +18,6 @@ import java.util.function.LongSupplier;
 public final class IdleCheck {
     private static final long PERIOD_MS = 1_000;
     private static final long CLIENT_PERIOD_MS = 5_000;
-    private static final long FREED_BYTES = 1 << 20;
     static final int QUIET_PERIODS = 60;
     /** Most collections in a quiet minute. */
     static final int QUIET_COLLECTIONS = 2;
@@ -50,15 +52,17 @@ public final class IdleCheck {
                 }));
     }
 
-    /** Returns the memory of a client agent whose table has given up the whole registry. Otherwise its heap hardly grows. */
-    public static void startForClient(Vertx vertx, LongSupplier tableBytes) {
-        AtomicLong highest = new AtomicLong();
+    /** Returns the memory of a client agent when its table has given up the whole registry. Otherwise its heap hardly grows. */
+    public static void startForClient(Vertx vertx, BooleanSupplier holdsAll) {
+        AtomicBoolean heldAll = new AtomicBoolean();
+        AtomicReference<@Nullable HeapSize> heap = new AtomicReference<>();
         vertx.setPeriodic(CLIENT_PERIOD_MS, id -> {
-            long bytes = tableBytes.getAsLong();
-            if (highest.accumulateAndGet(bytes, Math::max) - 2 * bytes > FREED_BYTES) {
-                highest.set(bytes);
+            boolean all = holdsAll.getAsBoolean();
+            if (heldAll.getAndSet(all) && !all) {
+                // Not earlier, because the classes for it take memory.
                 vertx.executeBlocking(() -> {
-                    Optional.ofNullable(HeapSize.ofThisProcess()).ifPresent(HeapSize::shrink);
+                    heap.compareAndSet(null, HeapSize.ofThisProcess());
+                    Optional.ofNullable(heap.get()).ifPresent(HeapSize::shrink);
                     return null;
                 });
             }

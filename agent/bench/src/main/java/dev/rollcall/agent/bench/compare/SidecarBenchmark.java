@@ -15,6 +15,7 @@ import java.util.function.Consumer;
 /** Measures the memory of a client agent with 96 MiB that uses a few services, beside an empty and a large registry. */
 public final class SidecarBenchmark implements AutoCloseable {
     private static final int USED_SERVICES = 20;
+    private static final String SMALL = "-XX:MaxRAM=96m";
 
     private final GrpcClient client = new GrpcClient(1);
     private final List<Agent> agents = new ArrayList<>();
@@ -38,12 +39,15 @@ public final class SidecarBenchmark implements AutoCloseable {
         voter.start();
         try {
             log.accept("an empty registry");
-            Agent first = start("first");
+            // An agent with 96 MiB cannot create the AppCDS archive, which an installation has.
+            start("archive", "").process().close();
+            agents.clear();
+            Agent first = start("first", SMALL);
             use(seconds);
             String empty = row("empty", first);
             log.accept("registering " + instances + " instances");
             CatalogBenchmark.register(voter, 0, instances);
-            Agent second = start("second");
+            Agent second = start("second", SMALL);
             use(seconds);
             String large = String.format(Locale.ROOT, "%,d instances", instances);
             return "| Registry | Holds | Table, KiB | Anonymous memory, MiB |\n|---|---|---|---|\n" + empty
@@ -54,9 +58,9 @@ public final class SidecarBenchmark implements AutoCloseable {
         }
     }
 
-    private Agent start(String name) throws InterruptedException {
+    private Agent start(String name, String javaOptions) throws InterruptedException {
         int port = Ports.free(1).get(0);
-        List<String> command = new ArrayList<>(List.of("env", "ROLLCALL_JAVA_OPTS=-XX:MaxRAM=96m"));
+        List<String> command = new ArrayList<>(List.of("env", "ROLLCALL_JAVA_OPTS=" + javaOptions));
         command.addAll(rollcall.command(List.of(
                 "--name=" + name,
                 "--data-dir=" + directory.resolve(name),

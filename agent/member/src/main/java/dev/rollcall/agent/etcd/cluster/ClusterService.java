@@ -32,10 +32,12 @@ public final class ClusterService {
     private static final int MAX_URLS = 16;
 
     private final SharedComponents shared;
+    private final AgentCount agents;
     private final StoreViews store;
     private final SecureRandom random = new SecureRandom();
 
-    public ClusterService(SharedComponents shared) {
+    public ClusterService(SharedComponents shared, OpenStreams streams) {
+        this.agents = new AgentCount(shared.member().store(), streams);
         this.shared = shared;
         this.store = shared.member().store();
     }
@@ -74,17 +76,17 @@ public final class ClusterService {
         return shared.writes().change(CommandKind.MEMBER_UPDATE, checked.toByteArray(), context);
     }
 
-    public Future<byte[]> list(MemberListRequest request, CallContext context, OpenStreams streams) {
+    public Future<byte[]> list(MemberListRequest request, CallContext context) {
         return request.getLinearizable()
-                ? shared.awaitReadIndex(context).map(now -> members(request, streams))
-                : Future.succeededFuture(members(request, streams));
+                ? shared.awaitReadIndex(context).map(now -> members(request))
+                : Future.succeededFuture(members(request));
     }
 
-    private byte[] members(MemberListRequest request, OpenStreams streams) {
+    private byte[] members(MemberListRequest request) {
         MemberListResponse.Builder list =
                 MemberListResponse.newBuilder().addAllMembers(store.members().messages());
-        if (PrivateField.WATCH_STREAMS.of(request) != 0) {
-            list.setUnknownFields(PrivateField.WATCH_STREAMS.with(streams.watchStreams()));
+        if (PrivateField.AGENTS.of(request) != 0) {
+            list.setUnknownFields(PrivateField.AGENTS.with(agents.among(list.getMembersCount())));
         }
         return shared.headers().response(Writes.NO_REVISION, list.build());
     }
