@@ -1,6 +1,7 @@
 package dev.rollcall.agent.store;
 
 import com.google.protobuf.Message;
+import com.google.protobuf.UnknownFieldSet;
 import dev.rollcall.storage.api.ResponseHeader;
 
 /**
@@ -9,12 +10,13 @@ import dev.rollcall.storage.api.ResponseHeader;
  * if the member is current.
  */
 public final class StoreIds {
+    private static final UnknownFieldSet ASKING = PrivateField.STORE_ID.with(1);
 
     private StoreIds() {}
 
     /** Makes a request ask for the id. */
     public static <B extends Message.Builder> B ask(B request) {
-        request.setUnknownFields(PrivateField.STORE_ID.with(1));
+        request.setUnknownFields(ASKING);
         return request;
     }
 

@@ -112,7 +112,8 @@ public final class Upstream implements Backend {
         this.memory = new ReceiveMemory(heapBytes);
         this.given = Set.copyOf(endpoints);
         this.isFork = origin != null;
-        this.ticker = origin == null ? new ProbeTimer(vertx.getOrCreateContext(), this::probeEndpoints) : origin.ticker;
+        Context context = vertx.getOrCreateContext();
+        this.ticker = origin == null ? new ProbeTimer(context, this::probeEndpoints) : origin.ticker;
         List<Endpoint> order = new ArrayList<>(given);
         order.sort((a, b) -> a.toString().compareTo(b.toString()));
         Collections.shuffle(order, random);
@@ -120,7 +121,7 @@ public final class Upstream implements Backend {
             clients.put(endpoint, newClient(endpoint));
         }
         this.set = new EndpointSet(order.stream().map(this::client).toList(), random);
-        this.pacer = new ReturnPacer(vertx.getOrCreateContext(), set, random);
+        this.pacer = new ReturnPacer(context, set, random);
         if (origin == null) {
             ticker.start();
         }

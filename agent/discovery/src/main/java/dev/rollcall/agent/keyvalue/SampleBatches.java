@@ -54,7 +54,7 @@ final class SampleBatches {
     }
 
     private synchronized List<Waiting> take(Context context) {
-        return List.copyOf(Objects.requireNonNull(batches.remove(context)));
+        return Objects.requireNonNull(batches.remove(context));
     }
 
     private void send(List<Waiting> batch) {
