@@ -3,6 +3,7 @@ package dev.rollcall.storage.apply;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
+import dev.rollcall.storage.api.AccessToken;
 import dev.rollcall.storage.api.AuthDisableResponse;
 import dev.rollcall.storage.api.AuthEnableResponse;
 import dev.rollcall.storage.api.AuthRoleAddRequest;
@@ -25,8 +26,12 @@ import dev.rollcall.storage.api.AuthUserRevokeRoleRequest;
 import dev.rollcall.storage.api.AuthUserRevokeRoleResponse;
 import dev.rollcall.storage.api.AuthenticateResponse;
 import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Permission;
 import dev.rollcall.storage.api.Role;
+import dev.rollcall.storage.api.TokenCreateResponse;
+import dev.rollcall.storage.api.TokenRevokeRequest;
+import dev.rollcall.storage.api.TokenRevokeResponse;
 import dev.rollcall.storage.api.User;
 import dev.rollcall.storage.auth.AuthState;
 import dev.rollcall.storage.auth.AuthTable;
@@ -44,6 +49,11 @@ import java.util.List;
 final class AuthCommands {
     private static final String ROOT = AuthState.ROOT;
     private static final Comparator<ByteString> BYTE_ORDER = ByteString.unsignedLexicographicalComparator();
+
+    /** Each change of a user writes all its tokens. */
+    private static final int USER_TOKENS_MAX = 1_000;
+
+    private static final int TOKENS_MAX = 10_000;
 
     private final AuthTable table;
     private final PendingBatch pending;
@@ -72,6 +82,8 @@ final class AuthCommands {
             case ROLE_DELETE -> deleteRole(AuthRoleDeleteRequest.parseFrom(body));
             case ROLE_GRANT_PERMISSION -> grantPermission(AuthRoleGrantPermissionRequest.parseFrom(body));
             case ROLE_REVOKE_PERMISSION -> revokePermission(AuthRoleRevokePermissionRequest.parseFrom(body));
+            case TOKEN_CREATE -> createToken(AccessToken.parseFrom(body));
+            case TOKEN_REVOKE -> revokeToken(TokenRevokeRequest.parseFrom(body).getId());
             default -> throw new IllegalStateException(kind + " does not change the auth store");
         };
     }
@@ -247,6 +259,46 @@ final class AuthCommands {
         }
         change(put(table.state(), with(role, permissions)));
         return AuthRoleRevokePermissionResponse.getDefaultInstance();
+    }
+
+    /** Tokens create no auth revision, which would end all JSON Web Tokens. */
+    private MessageLite createToken(AccessToken token) {
+        User user = existingUser(token.getUser());
+        List<AccessToken> kept = user.getTokensList().stream()
+                .filter(other -> other.getExpiresMs() == 0 || other.getExpiresMs() > token.getCreatedMs())
+                .toList();
+        int all = table.state().tokens().size() - user.getTokensCount() + kept.size();
+        if (kept.size() >= USER_TOKENS_MAX || all >= TOKENS_MAX) {
+            throw new EtcdException(
+                    EtcdError.USER_NOT_FOUND.code(),
+                    "rollcall: too many tokens (limit " + USER_TOKENS_MAX + " for a user, " + TOKENS_MAX
+                            + " for all): revoke some");
+        }
+        if (table.state().tokens().containsKey(token.getId())) {
+            throw new EtcdException(EtcdError.USER_NOT_FOUND.code(), "rollcall: the id of the token exists: try again");
+        }
+        table.set(put(
+                table.state(),
+                user.toBuilder()
+                        .clearTokens()
+                        .addAllTokens(kept)
+                        .addTokens(token)
+                        .build()));
+        return TokenCreateResponse.getDefaultInstance();
+    }
+
+    private MessageLite revokeToken(String id) {
+        AccessToken token = table.state().tokens().get(id);
+        if (token == null) {
+            throw AuthState.tokenNotFound();
+        }
+        User user = existingUser(token.getUser());
+        table.set(put(
+                table.state(),
+                user.toBuilder()
+                        .removeTokens(user.getTokensList().indexOf(token))
+                        .build()));
+        return TokenRevokeResponse.getDefaultInstance();
     }
 
     private static boolean isSameRange(Permission permission, ByteString key, ByteString rangeEnd) {

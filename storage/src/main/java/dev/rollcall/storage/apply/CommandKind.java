@@ -61,7 +61,11 @@ public enum CommandKind {
     /** Body: the client's {@code AuthRoleRevokePermissionRequest}. */
     ROLE_REVOKE_PERMISSION(24),
     /** Body: {@link TokenGrant}. Changes nothing but the tokens that members keep in memory. */
-    AUTHENTICATE(25);
+    AUTHENTICATE(25),
+    /** Body: {@code AccessToken}, with id, hash and times. */
+    TOKEN_CREATE(26),
+    /** Body: the client's {@code TokenRevokeRequest}. */
+    TOKEN_REVOKE(27);
 
     private final int code;
 

@@ -260,6 +260,8 @@ public final class ReplicatedState {
                     ROLE_DELETE,
                     ROLE_GRANT_PERMISSION,
                     ROLE_REVOKE_PERMISSION,
+                    TOKEN_CREATE,
+                    TOKEN_REVOKE,
                     AUTHENTICATE -> {
                 return authCommands.execute(command.kind(), body, principal, entry.index());
             }

@@ -1,7 +1,9 @@
 package dev.rollcall.storage.auth;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.storage.api.AccessToken;
 import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Permission;
 import dev.rollcall.storage.api.Role;
 import dev.rollcall.storage.api.User;
@@ -14,6 +16,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +39,9 @@ public final class AuthState {
     private final SortedMap<String, Role> roles;
     /** Merged permissions of users, computed at their first request. */
     private final ConcurrentSkipListMap<String, Permissions> permissions = new ConcurrentSkipListMap<>();
+
+    /** Computed at the first request. */
+    private volatile @Nullable SortedMap<String, AccessToken> tokens;
 
     AuthState(boolean enabled, long revision, SortedMap<String, User> users, SortedMap<String, Role> roles) {
         this.enabled = enabled;
@@ -94,40 +100,88 @@ public final class AuthState {
         if (!user.getRolesList().contains(ROOT)) {
             throw EtcdError.PERMISSION_DENIED.exception();
         }
+        checkVia(principal, granted -> false);
     }
 
     /** Whether the user has the role. */
     public boolean hasRole(Principal principal, String role) {
         User user = users.get(principal.user());
-        return user != null && user.getRolesList().contains(role);
+        String via = principal.via();
+        return user != null
+                && user.getRolesList().contains(role)
+                && (via == null || hasRole(Principal.of(via), role) || hasRole(Principal.of(via), ROOT));
     }
 
     /** Checks that the user may read all keys of the range. */
     public void checkRead(Principal principal, KeyInterval range) {
-        if (enabled && !isRoot(principal) && !permissions(principal).read.covers(range)) {
-            throw EtcdError.PERMISSION_DENIED.exception();
-        }
+        check(principal, granted -> granted.read.covers(range));
     }
 
     /** Checks that the user may write all keys of the range. */
     public void checkWrite(Principal principal, KeyInterval range) {
-        if (enabled && !isRoot(principal) && !permissions(principal).write.covers(range)) {
-            throw EtcdError.PERMISSION_DENIED.exception();
-        }
+        check(principal, granted -> granted.write.covers(range));
     }
 
     /** Checks that the user may read each of the keys. */
     public void checkRead(Principal principal, NavigableSet<byte[]> keys) {
-        if (enabled && !isRoot(principal) && !permissions(principal).read.covers(keys)) {
-            throw EtcdError.PERMISSION_DENIED.exception();
-        }
+        check(principal, granted -> granted.read.covers(keys));
     }
 
     /** Checks that the user may write each of the keys. */
     public void checkWrite(Principal principal, NavigableSet<byte[]> keys) {
-        if (enabled && !isRoot(principal) && !permissions(principal).write.covers(keys)) {
-            throw EtcdError.PERMISSION_DENIED.exception();
+        check(principal, granted -> granted.write.covers(keys));
+    }
+
+    private void check(Principal principal, Predicate<Permissions> suffice) {
+        if (enabled) {
+            if (!isRoot(principal) && !suffice.test(permissions(principal))) {
+                throw EtcdError.PERMISSION_DENIED.exception();
+            }
+            checkVia(principal, suffice);
         }
+    }
+
+    private void checkVia(Principal principal, Predicate<Permissions> suffice) {
+        String via = principal.via();
+        if (via != null && !isRoot(Principal.of(via)) && !suffice.test(permissions(Principal.of(via)))) {
+            throw new EtcdException(
+                    EtcdError.PERMISSION_DENIED.code(),
+                    EtcdError.PERMISSION_DENIED.text()
+                            + ": through a client agent, a certificate has only the permissions that the agent's user "
+                            + via + " has too: connect to a voter, or use a password or a token");
+        }
+    }
+
+    /**
+     * Returns the merged permissions of a user within a range that has an end, and none for the role {@code root}.
+     *
+     * @throws EtcdException if the identity is not valid
+     */
+    public List<Permission> permissionsWithin(Principal principal, KeyInterval range) {
+        if (isRoot(principal)) {
+            return List.of();
+        }
+        List<Permission> within = new ArrayList<>(permissions(principal).read.within(range, Permission.Type.READ));
+        within.addAll(permissions(principal).write.within(range, Permission.Type.WRITE));
+        return within;
+    }
+
+    /** The long-lived tokens of all users by id, expired ones included. */
+    public SortedMap<String, AccessToken> tokens() {
+        SortedMap<String, AccessToken> known = tokens;
+        if (known == null) {
+            SortedMap<String, AccessToken> all = new TreeMap<>();
+            users.values().forEach(user -> user.getTokensList().forEach(token -> all.put(token.getId(), token)));
+            known = Collections.unmodifiableSortedMap(all);
+            tokens = known;
+        }
+        return known;
+    }
+
+    /** The error for an id that is not among {@link #tokens}. */
+    public static EtcdException tokenNotFound() {
+        return new EtcdException(
+                EtcdError.USER_NOT_FOUND.code(), "rollcall: no token has this id: see rollcall token list");
     }
 
     /** Checks the identity, and returns whether the user has the role {@code root}. */

@@ -1,5 +1,7 @@
 package dev.rollcall.storage.auth;
 
+import com.google.protobuf.ByteString;
+import dev.rollcall.storage.api.Permission;
 import dev.rollcall.storage.mvcc.KeyInterval;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -50,6 +52,23 @@ final class KeyRanges {
                 && candidate.getValue().contains(range.from())
                 && compareEnds(range.to(), candidate.getKey()) > 0
                 && compareEnds(range.to(), candidate.getValue().to()) <= 0;
+    }
+
+    /** Returns the covered parts of a range that has an end. */
+    List<Permission> within(KeyInterval bounds, Permission.Type type) {
+        List<Permission> parts = new ArrayList<>();
+        for (KeyInterval range : merged.values()) {
+            byte[] from = Arrays.compareUnsigned(range.from(), bounds.from()) > 0 ? range.from() : bounds.from();
+            byte[] to = compareEnds(range.to(), bounds.to()) < 0 ? range.to() : bounds.to();
+            if (to != null && Arrays.compareUnsigned(from, to) < 0) {
+                parts.add(Permission.newBuilder()
+                        .setPermType(type)
+                        .setKey(ByteString.copyFrom(from))
+                        .setRangeEnd(ByteString.copyFrom(to))
+                        .build());
+            }
+        }
+        return parts;
     }
 
     /** Whether all keys are covered. Takes a step for each range that contains some of them, not for each key. */

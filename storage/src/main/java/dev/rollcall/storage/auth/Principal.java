@@ -1,13 +1,18 @@
 package dev.rollcall.storage.auth;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * The user on whose behalf a request is executed.
  *
  * @param user name of the user; empty if the client has not authenticated
  * @param revision auth revision up to which the identity is valid: a request is rejected if the auth store has changed
  *     since. {@link #ANY_REVISION} if the identity was checked for this request
+ * @param via user of the agent that has verified the certificate of {@code user}; null if the member knows the user itself.
+ *     Both must have a permission, because the agent could name any user
  */
-public record Principal(String user, long revision) {
+public record Principal(
+        String user, long revision, @Nullable String via) {
     /** Revision of an identity that no change of the auth store makes invalid. */
     public static final long ANY_REVISION = Long.MAX_VALUE;
 
@@ -17,6 +22,10 @@ public record Principal(String user, long revision) {
     /** A client that has not authenticated. */
     public static final Principal ANONYMOUS = new Principal("", 0);
 
+    public Principal(String user, long revision) {
+        this(user, revision, null);
+    }
+
     /** A user whose identity was checked for this request. */
     public static Principal of(String user) {
         return new Principal(user, ANY_REVISION);
@@ -24,7 +33,7 @@ public record Principal(String user, long revision) {
 
     /** The same user, whose identity no change of the auth store makes invalid. */
     public Principal withoutRevision() {
-        return isAnonymous() ? this : of(user);
+        return isAnonymous() ? this : new Principal(user, ANY_REVISION, via);
     }
 
     public boolean isAnonymous() {

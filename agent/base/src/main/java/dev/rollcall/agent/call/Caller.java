@@ -1,9 +1,11 @@
 package dev.rollcall.agent.call;
 
+import dev.rollcall.agent.tls.CertificateNames;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.util.AsciiString;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,6 +79,30 @@ public record Caller(
                 header != null && header.startsWith(BEARER)
                         ? header.substring(BEARER.length()).strip()
                         : null);
+    }
+
+    /**
+     * Returns the caller of a request to discovery or to Consul's keys, where a certificate counts.
+     *
+     * @param userNames whether the common name of a certificate is the name of a user
+     */
+    public static Caller ofDiscovery(HttpServerRequest request, boolean userNames) {
+        String token = ofConsul(request).token();
+        String header = request.getHeader(HttpHeaders.AUTHORIZATION);
+        if (token == null && header != null && !header.isEmpty() && header.indexOf(' ') < 0) {
+            token = header; // etcd's form, without a scheme
+        }
+        SSLSession session = userNames && token == null ? request.sslSession() : null;
+        return new Caller(
+                Kind.CLIENT,
+                String.valueOf(request.remoteAddress()),
+                token,
+                session == null ? null : CertificateNames.ofPeer(session));
+    }
+
+    /** Whether the caller has a token or a certificate that counts. */
+    public boolean hasCredentials() {
+        return token != null || commonName != null;
     }
 
     private static Caller of(HttpServerRequest request, @Nullable String token) {

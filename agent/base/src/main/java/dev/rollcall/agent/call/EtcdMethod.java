@@ -1,6 +1,6 @@
 package dev.rollcall.agent.call;
 
-/** The methods of the etcd v3 API that an agent supports. */
+/** The methods of the etcd v3 API that an agent supports, and those that Rollcall adds. */
 public enum EtcdMethod {
     RANGE("KV", "Range", Kind.READ),
     RANGE_STREAM("KV", "RangeStream", Kind.STREAM),
@@ -50,7 +50,11 @@ public enum EtcdMethod {
     PROCLAIM("v3electionpb", "Election", "Proclaim", Kind.WRITE),
     LEADER("v3electionpb", "Election", "Leader", Kind.READ),
     OBSERVE("v3electionpb", "Election", "Observe", Kind.STREAM),
-    RESIGN("v3electionpb", "Election", "Resign", Kind.WRITE);
+    RESIGN("v3electionpb", "Election", "Resign", Kind.WRITE),
+    IDENTIFY("rollcallpb", "Access", "Identify", Kind.READ),
+    TOKEN_CREATE("rollcallpb", "Access", "TokenCreate", Kind.WRITE),
+    TOKEN_LIST("rollcallpb", "Access", "TokenList", Kind.READ),
+    TOKEN_REVOKE("rollcallpb", "Access", "TokenRevoke", Kind.WRITE);
 
     /** Determines whether a call can be retried when its outcome is unknown. */
     public enum Kind {

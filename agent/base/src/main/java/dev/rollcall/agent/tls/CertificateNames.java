@@ -11,10 +11,13 @@ import java.util.Locale;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /** The names in a certificate. */
 public final class CertificateNames {
+    private static final String SESSION_KEY = "rollcall.commonName";
     private static final int DNS_NAME = 2;
     private static final int IP_ADDRESS = 7;
 
@@ -34,6 +37,21 @@ public final class CertificateNames {
         } catch (InvalidNameException e) {
             return null;
         }
+    }
+
+    /** The common name of the verified certificate of a peer; null if there is none. It is parsed once for a session. */
+    public static @Nullable String ofPeer(SSLSession session) {
+        if (session.getValue(SESSION_KEY) instanceof String known) {
+            return known.isEmpty() ? null : known;
+        }
+        String name;
+        try {
+            name = session.getPeerCertificates()[0] instanceof X509Certificate own ? commonName(own) : null;
+        } catch (SSLPeerUnverifiedException withoutCertificate) {
+            name = null;
+        }
+        session.putValue(SESSION_KEY, name == null ? "" : name);
+        return name;
     }
 
     /** The DNS names among the subject's alternative names, which may begin with {@code *.}. */

@@ -79,6 +79,12 @@ public final class AuthenticatedBackend implements Backend {
         return new AuthenticatedBackend(other, this);
     }
 
+    /** Returns the token of the last login; null before the first. */
+    @API(status = API.Status.INTERNAL)
+    public @Nullable String token() {
+        return token.get();
+    }
+
     @Override
     public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
         String used = token.get();

@@ -7,6 +7,7 @@ import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
+import dev.rollcall.agent.etcd.auth.AccessService;
 import dev.rollcall.agent.etcd.auth.AuthService;
 import dev.rollcall.agent.etcd.auth.Authentication;
 import dev.rollcall.agent.etcd.cluster.ClusterService;
@@ -92,6 +93,7 @@ public final class MemberBackend implements Backend, AutoCloseable {
     private final Authentication authentication;
     private final Access access;
     private final AuthService auth;
+    private final AccessService identities;
     private final Map<Thread, EventLoopState> loops = new ConcurrentHashMap<>();
     private final OpenStreams openStreams;
     private final ReadWorkers readWorkers;
@@ -123,6 +125,7 @@ public final class MemberBackend implements Backend, AutoCloseable {
         this.cluster = new ClusterService(shared, openStreams);
         this.maintenance = new MaintenanceService(vertx, shared, hashWorkers);
         this.auth = authentication.service(shared);
+        this.identities = new AccessService(shared, auth);
         this.unsubscribe = parts.committedLog().onPublished(this::published);
     }
 
@@ -185,6 +188,9 @@ public final class MemberBackend implements Backend, AutoCloseable {
         if (method == EtcdMethod.STATUS) {
             return maintenance.status(Requests.parse(StatusRequest.parser(), body), context);
         }
+        if (method == EtcdMethod.IDENTIFY) {
+            return identities.identify(context);
+        }
         if (method == EtcdMethod.RANGE) {
             RangeRequest range = Requests.parse(RangeRequest.parser(), body);
             if (!range.getSerializable()) {
@@ -210,6 +216,9 @@ public final class MemberBackend implements Backend, AutoCloseable {
             case MEMBER_LIST -> cluster.list(Requests.parse(MemberListRequest.parser(), body), context);
             case MOVE_LEADER -> maintenance.moveLeader(Requests.parse(MoveLeaderRequest.parser(), body), context);
             case ALARM -> maintenance.alarm(body, context);
+            case TOKEN_CREATE -> identities.createToken(body, context);
+            case TOKEN_LIST -> identities.listTokens(body, context);
+            case TOKEN_REVOKE -> identities.revokeToken(body, context);
             case DEFRAGMENT -> maintenance.defragment();
             case HASH -> maintenance.hash();
             case DOWNGRADE -> maintenance.downgrade(Requests.parse(DowngradeRequest.parser(), body));

@@ -5,6 +5,7 @@ import com.google.protobuf.Descriptors.GenericDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rollcall.agent.grpc.CallListener;
 import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.storage.api.AccessProto;
 import dev.rollcall.storage.api.ElectionProto;
 import dev.rollcall.storage.api.ErrorResponse;
 import dev.rollcall.storage.api.ExtensionNumberResponse;
@@ -35,6 +36,7 @@ final class ReflectionService implements CallListener {
                 Rpc.getDescriptor(),
                 LockProto.getDescriptor(),
                 ElectionProto.getDescriptor(),
+                AccessProto.getDescriptor(),
                 ReflectionProto.getDescriptor());
         /** By name, with all imports. */
         static final Map<String, FileDescriptor> BY_NAME = new TreeMap<>();

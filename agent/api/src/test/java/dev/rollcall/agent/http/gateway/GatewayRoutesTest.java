@@ -164,6 +164,7 @@ class GatewayRoutesTest {
             assertFieldTypes(method.rpc().getInputType(), seen, "no request has a field like ");
             assertFieldTypes(method.rpc().getOutputType(), seen, "no response has a field like ");
         });
+        missing.removeIf(method -> method.service().startsWith("rollcallpb."));
         assertEquals(Set.of(EtcdMethod.RANGE_STREAM), missing);
     }
 

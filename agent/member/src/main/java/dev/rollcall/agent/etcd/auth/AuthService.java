@@ -11,6 +11,7 @@ import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.agent.etcd.common.StoreViews;
 import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.storage.api.AccessToken;
 import dev.rollcall.storage.api.AuthDisableRequest;
 import dev.rollcall.storage.api.AuthEnableRequest;
 import dev.rollcall.storage.api.AuthRoleAddRequest;
@@ -46,6 +47,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** The Auth service. Passwords are hashed before they reach the log. */
 public final class AuthService {
@@ -111,14 +113,19 @@ public final class AuthService {
     }
 
     private Future<byte[]> write(CommandKind kind, byte[] request, CallContext context) {
-        return access.state().isNew()
-                ? awaitSupport(kind, System.nanoTime())
+        return write(kind, request, context, access.state().isNew() ? "user or role" : null);
+    }
+
+    /** @param first what the command creates, if it is the first of its kind; null if all members are known to support it */
+    Future<byte[]> write(CommandKind kind, byte[] request, CallContext context, @Nullable String first) {
+        return first != null
+                ? awaitSupport(kind, first, System.nanoTime())
                         .compose(now -> shared.writes().write(kind, request, context))
                 : shared.writes().write(kind, request, context);
     }
 
-    /** Waits until all members are known to support the first command of the auth store, which would stop an older version. */
-    private Future<Void> awaitSupport(CommandKind kind, long sinceNanos) {
+    /** Waits until all members are known to support a command, which would stop an older version. */
+    private Future<Void> awaitSupport(CommandKind kind, String first, long sinceNanos) {
         List<Long> missing = shared.member().info().withoutSupportFor(kind);
         if (missing.isEmpty()) {
             return Future.succeededFuture();
@@ -127,10 +134,11 @@ public final class AuthService {
             String members = missing.stream().map(Long::toHexString).collect(Collectors.joining(", "));
             throw new EtcdException(
                     GrpcStatus.FAILED_PRECONDITION,
-                    "rollcall: the first user or role needs all members to run, with this version: start or upgrade member "
-                            + members);
+                    "rollcall: the first " + first
+                            + " needs all members to run, with this version: start or upgrade member " + members);
         }
-        return vertx.timer(SUPPORT_CHECK_MS, TimeUnit.MILLISECONDS).compose(fired -> awaitSupport(kind, sinceNanos));
+        return vertx.timer(SUPPORT_CHECK_MS, TimeUnit.MILLISECONDS)
+                .compose(fired -> awaitSupport(kind, first, sinceNanos));
     }
 
     private Future<byte[]> addUser(AuthUserAddRequest request, CallContext context) {
@@ -201,7 +209,9 @@ public final class AuthService {
     /** Users may read their own roles. */
     private AuthUserGetResponse user(AuthUserGetRequest request, CallContext context) {
         Principal principal = access.principal(context);
-        if (principal.isAnonymous() || !principal.user().equals(request.getName())) {
+        if (principal.isAnonymous()
+                || principal.via() != null
+                || !principal.user().equals(request.getName())) {
             access.state().checkRoot(principal);
         }
         User user = access.state().user(request.getName());
@@ -228,18 +238,41 @@ public final class AuthService {
                 : response.addAllPerm(role.getKeyPermissionList()).build();
     }
 
+    /**
+     * A long-lived token of the user counts as its password, for clients that can send nothing else. They get that token back, so
+     * that their login needs neither bcrypt nor a quorum.
+     */
     private Future<byte[]> authenticate(AuthenticateRequest request, CallContext context) {
-        return shared.awaitReadIndex(context)
-                .compose(caughtUp -> verify(request))
+        return isOwnToken(request)
+                ? Future.succeededFuture(loggedIn(request.getPassword()))
+                : shared.awaitReadIndex(context)
+                        .compose(caughtUp -> isOwnToken(request)
+                                ? Future.succeededFuture(loggedIn(request.getPassword()))
+                                : logIn(request, context));
+    }
+
+    private boolean isOwnToken(AuthenticateRequest request) {
+        AccessToken token = LongLivedTokens.find(access.state(), request.getPassword());
+        return access.state().enabled() && token != null && token.getUser().equals(request.getName());
+    }
+
+    private byte[] loggedIn(String token) {
+        return headers.response(
+                store.kv().revision(),
+                AuthenticateResponse.newBuilder().setToken(token).build());
+    }
+
+    private Future<byte[]> logIn(AuthenticateRequest request, CallContext context) {
+        if (context.isInternal() && request.getName().equals(context.commonName())) {
+            // A voter without a password needs a token for its calls to other members.
+            return tokens.issue(request.getName(), context).map(this::loggedIn);
+        }
+        return verify(request)
                 .compose(checked -> tokens.issue(request.getName(), context).compose(token -> {
                     // The password may have changed while it was verified.
                     User now = access.state().user(request.getName());
                     return now != null && now.equals(checked)
-                            ? Future.succeededFuture(headers.response(
-                                    store.kv().revision(),
-                                    AuthenticateResponse.newBuilder()
-                                            .setToken(token)
-                                            .build()))
+                            ? Future.succeededFuture(loggedIn(token))
                             : authenticate(request, context);
                 }));
     }

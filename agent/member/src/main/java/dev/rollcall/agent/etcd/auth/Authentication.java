@@ -7,10 +7,14 @@ import dev.rollcall.agent.etcd.common.MemberComponents;
 import dev.rollcall.agent.etcd.common.ReadWorkers;
 import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.agent.member.api.MemberConfig;
+import dev.rollcall.agent.store.TokenFormats;
+import dev.rollcall.storage.api.AccessToken;
 import dev.rollcall.storage.auth.AuthListener;
 import dev.rollcall.storage.auth.AuthTable;
+import dev.rollcall.storage.auth.Principal;
 import dev.rollcall.storage.auth.TokenGrant;
 import io.vertx.core.Vertx;
+import org.jspecify.annotations.Nullable;
 
 /** Authentication of the clients of a member. */
 public final class Authentication {
@@ -42,7 +46,7 @@ public final class Authentication {
         this.tokens = jwt == null
                 ? simpleTokens
                 : new JwtTokens(jwt, () -> table.state().revision());
-        this.access = new Access(parts.store(), tokens);
+        this.access = new Access(parts.store(), this::verify);
         table.listen(new AuthListener() {
             @Override
             public void loggedIn(TokenGrant grant, long index) {
@@ -67,6 +71,14 @@ public final class Authentication {
         });
     }
 
+    private @Nullable Principal verify(String token) {
+        if (TokenFormats.idOf(token) == null) {
+            return tokens.verify(token);
+        }
+        AccessToken stored = LongLivedTokens.find(access.state(), token);
+        return stored == null ? null : Principal.of(stored.getUser());
+    }
+
     /** Checks the permissions of clients. */
     public Access access() {
         return access;
@@ -79,7 +91,14 @@ public final class Authentication {
 
     /** Whether this member has not applied the login of the caller yet, and must catch up before it serves the call. */
     public boolean isBehind(CallContext context) {
-        String token = context.token();
+        String token = Access.verifiedToken(context);
+        String id = TokenFormats.idOf(token);
+        if (id != null) {
+            // It may be new. Without a leader it is refused at once.
+            return parts.info().soft().leader() != 0
+                    && access.state().enabled()
+                    && !access.state().tokens().containsKey(id);
+        }
         return token != null && tokens.requiredIndex(token) > parts.info().appliedIndex();
     }
 

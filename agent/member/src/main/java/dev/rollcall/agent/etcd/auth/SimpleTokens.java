@@ -85,7 +85,7 @@ final class SimpleTokens implements Tokens, AuthListener {
                 .toString();
     }
 
-    private static ByteString hash(String secret) {
+    static ByteString hash(String secret) {
         try {
             return ByteString.copyFrom(
                     MessageDigest.getInstance("SHA-256").digest(secret.getBytes(StandardCharsets.UTF_8)));

@@ -1,7 +1,15 @@
 package dev.rollcall.agent.etcd.common;
 
+import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.store.TokenFormats;
+import dev.rollcall.storage.api.AccessToken;
+import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.LeaseRevokeRequest;
+import dev.rollcall.storage.api.PutRequest;
+import dev.rollcall.storage.api.TxnRequest;
+import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.auth.AuthState;
 import dev.rollcall.storage.auth.Principal;
 import dev.rollcall.storage.auth.RequestAccess;
@@ -43,14 +51,57 @@ public final class Access {
         }
         String token = context.caller().token();
         if (token != null) {
-            Principal verified = tokens.verify(token);
+            TokenFormats.Forwarded forwarded = TokenFormats.Forwarded.parse(token);
+            Principal verified = tokens.verify(forwarded == null ? token : forwarded.agentToken());
             if (verified == null) {
                 throw EtcdError.INVALID_AUTH_TOKEN.exception();
             }
-            return known(verified);
+            return known(
+                    forwarded == null
+                            ? verified
+                            : new Principal(forwarded.commonName(), verified.revision(), verified.user()));
         }
         String commonName = context.caller().commonName();
-        return commonName == null ? Principal.ANONYMOUS : known(Principal.of(commonName));
+        // This process names the user of the voters, which may not have been created.
+        return commonName == null || (context.isInternal() && state().user(commonName) == null)
+                ? Principal.ANONYMOUS
+                : known(Principal.of(commonName));
+    }
+
+    /** The token that proves the identity of a call: that of the client, or of the agent that has verified its certificate. */
+    public static @Nullable String verifiedToken(CallContext context) {
+        String token = context.token();
+        TokenFormats.Forwarded forwarded = token == null ? null : TokenFormats.Forwarded.parse(token);
+        return forwarded == null ? token : forwarded.agentToken();
+    }
+
+    /** The end of the long-lived token of a call, in milliseconds since 1970; 0 for none. */
+    public long expiresMs(CallContext context) {
+        String id = TokenFormats.idOf(verifiedToken(context));
+        AccessToken token = id == null ? null : state().tokens().get(id);
+        return token == null ? 0 : token.getExpiresMs();
+    }
+
+    /** Checks that the long-lived token of an open stream is still valid. Other tokens are checked at its start only, as in etcd. */
+    public void recheckToken(CallContext context) {
+        if (TokenFormats.idOf(verifiedToken(context)) != null) {
+            var unused = principal(context);
+        }
+    }
+
+    /** Checks a write for the agent that forwards it. The state machine checks its user, and knows no other. */
+    void checkForwarded(Principal principal, CommandKind kind, byte[] body) {
+        RequestAccess request = new RequestAccess(state(), principal, store.leases());
+        switch (kind) {
+            case PUT -> request.check(Requests.parse(PutRequest.parser(), body));
+            case DELETE_RANGE -> request.check(Requests.parse(DeleteRangeRequest.parser(), body));
+            case TXN -> request.check(Requests.parse(TxnRequest.parser(), body));
+            case LEASE_GRANT -> state().checkUser(principal);
+            case LEASE_REVOKE ->
+                request.checkLeaseWrite(
+                        Requests.parse(LeaseRevokeRequest.parser(), body).getID());
+            default -> state().checkRoot(principal);
+        }
     }
 
     /** Certificates and JSON Web Tokens can name any user. */

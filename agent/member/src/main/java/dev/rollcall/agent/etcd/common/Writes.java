@@ -49,6 +49,9 @@ public final class Writes {
         }
         Principal principal = access.principal(context);
         access.state().checkUser(principal); // keeps requests without a user out of the log
+        if (principal.via() != null) {
+            access.checkForwarded(principal, kind, body);
+        }
         long began = System.nanoTime();
         Future<CommandResult> outcome = body.length > limits.maxRequestBytes()
                 ? Future.failedFuture(EtcdError.REQUEST_TOO_LARGE.exception())

@@ -33,6 +33,8 @@ import org.jspecify.annotations.Nullable;
  * only while it reads.
  */
 public final class WatchStream extends ServedStream {
+    private static final long EXPIRY_CHECK_MS = 2_000;
+
     /** Watch id in responses that belong to no single watcher: a failed creation, or the progress of all watchers. */
     private static final long NO_WATCHER = -1;
 
@@ -71,6 +73,7 @@ public final class WatchStream extends ServedStream {
     private int unreadResponses;
     private boolean awaitingWritable;
     private @Nullable Long progressTimer;
+    private @Nullable Long expiryTimer;
 
     public WatchStream(
             Vertx vertx,
@@ -164,6 +167,15 @@ public final class WatchStream extends ServedStream {
         if (watcher.notifyProgress()) {
             startProgressTimer();
         }
+        long expiresMs = access.expiresMs(context);
+        if (expiresMs != 0 && expiryTimer == null) {
+            // Periodic, because the clock can be set.
+            expiryTimer = vertx.setPeriodic(EXPIRY_CHECK_MS, timer -> {
+                if (System.currentTimeMillis() >= expiresMs) {
+                    cancelDenied();
+                }
+            });
+        }
     }
 
     /** The text of an error of the auth store in the reason of a cancellation, as Go prints it. */
@@ -178,9 +190,14 @@ public final class WatchStream extends ServedStream {
             return;
         }
         checked = now;
+        cancelDenied();
+    }
+
+    private void cancelDenied() {
         for (Watcher watcher : List.copyOf(watchers.values())) {
             try {
-                now.checkRead(watcher.user(), watcher.range());
+                access.recheckToken(context);
+                checked.checkRead(watcher.user(), watcher.range());
             } catch (EtcdException e) {
                 if (watchers.remove(watcher.id()) == null) {
                     return; // the last response has ended the stream
@@ -368,6 +385,9 @@ public final class WatchStream extends ServedStream {
         watchers.values().forEach(this::unregister);
         openStreams.watchStreams.decrement();
         watchers.clear();
+        if (expiryTimer != null) {
+            vertx.cancelTimer(expiryTimer);
+        }
         if (progressTimer != null) {
             vertx.cancelTimer(progressTimer);
         }

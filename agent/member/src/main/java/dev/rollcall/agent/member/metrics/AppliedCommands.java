@@ -69,6 +69,8 @@ final class AppliedCommands {
             case ROLE_DELETE -> "AuthRoleDelete";
             case ROLE_GRANT_PERMISSION -> "AuthRoleGrantPermission";
             case ROLE_REVOKE_PERMISSION -> "AuthRoleRevokePermission";
+            case TOKEN_CREATE -> "TokenCreate";
+            case TOKEN_REVOKE -> "TokenRevoke";
             case AUTHENTICATE -> "Authenticate";
             case MEMBER_ADD, MEMBER_UPDATE, MEMBER_PROMOTE, MEMBER_REMOVE -> "ConfChange";
         };
