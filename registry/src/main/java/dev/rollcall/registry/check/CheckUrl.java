@@ -99,9 +99,9 @@ record CheckUrl(
                 .replaceAll(found -> hex.formatHex(found.group().getBytes(charset)));
     }
 
-    /** Omits the credentials. */
+    /** Omits the credentials and the parameters. */
     @Override
     public String toString() {
-        return authority + target;
+        return authority + target.split("[?;]", 2)[0];
     }
 }

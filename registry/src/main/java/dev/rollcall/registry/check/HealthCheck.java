@@ -238,8 +238,8 @@ final class HealthCheck {
                 problem);
     }
 
-    CheckSummary summary() {
-        String name = definition.name().isEmpty() ? definition.target() : definition.name();
+    CheckSummary summary(boolean withTarget) {
+        String name = definition.name().isEmpty() && withTarget ? definition.target() : definition.name();
         return new CheckSummary(
                 definition.id(), PlainText.escape(name), definition.type().text(), status());
     }

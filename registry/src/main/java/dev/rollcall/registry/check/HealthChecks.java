@@ -230,7 +230,27 @@ public final class HealthChecks {
 
     /** Returns the status of each check for the instance record. */
     public List<CheckSummary> summaries() {
-        return checks.stream().map(HealthCheck::summary).toList();
+        return checks.stream().map(check -> check.summary(true)).toList();
+    }
+
+    /** Like {@link #summaries}, but a check without a name is not named after its target. */
+    @API(status = API.Status.INTERNAL)
+    public List<CheckSummary> summariesWithoutTargets() {
+        return checks.stream().map(check -> check.summary(false)).toList();
+    }
+
+    /** Like {@link #reason}, but without the target and the output. */
+    @API(status = API.Status.INTERNAL)
+    public String reasonWithoutOutput() {
+        Status worst = status();
+        return checks.stream()
+                .filter(check -> worst != Status.PASSING
+                        && check.status() == worst
+                        && !check.reason().isEmpty())
+                .map(check -> "the " + check.summary(false).type() + " check "
+                        + (worst == Status.WARNING ? "warns" : "does not pass"))
+                .findFirst()
+                .orElse("");
     }
 
     /** Returns the state of each check. */

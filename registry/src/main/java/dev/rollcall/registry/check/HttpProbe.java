@@ -88,6 +88,8 @@ final class HttpProbe implements Probe {
         if (ownHost) {
             headers.putAll(check.headers());
         }
+        // Otherwise a check of an agent's own port would have the permissions of that agent.
+        headers.put("X-Rollcall-Check", List.of("1"));
         headers.remove("Transfer-Encoding");
         boolean withoutLength = body.length() == 0 && (method.equals("GET") || method.equals("HEAD"));
         headers.put("Content-Length", withoutLength ? List.of() : List.of(Integer.toString(body.length())));

@@ -2,10 +2,13 @@ package dev.rollcall.registry.dns;
 
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.table.ServiceView;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import io.vertx.core.Future;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.function.Function;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +25,9 @@ public final class DnsResolver {
      * Rotation counters per question, indexed by hash. With a single counter, clients that alternate A and AAAA queries
      * would see only half of the endpoints first.
      */
-    private final AtomicIntegerArray rotations = new AtomicIntegerArray(ROTATION_SLOTS);
+    private final AtomicIntegerArray rotations;
+
+    private final Function<String, Future<Lookup.Found>> services;
 
     /** @param ttlSeconds TTL of records while the table is current */
     public DnsResolver(DnsZone zone, EndpointTable table, int ttlSeconds) {
@@ -36,6 +41,27 @@ public final class DnsResolver {
         this.lookup = lookup;
         this.catalog = catalog;
         this.ttlSeconds = ttlSeconds;
+        this.rotations = new AtomicIntegerArray(ROTATION_SLOTS);
+        this.services = lookup::find;
+    }
+
+    private DnsResolver(DnsResolver all, Function<String, Future<Boolean>> readable) {
+        this.zone = all.zone;
+        this.lookup = all.lookup;
+        this.ttlSeconds = all.ttlSeconds;
+        this.rotations = all.rotations;
+        this.catalog = new ReadableNames(all.catalog, readable);
+        this.services = name -> readable.apply(name)
+                .compose(shown -> shown
+                        ? lookup.find(name)
+                        : Future.succeededFuture(new Lookup.Found(
+                                ServiceView.of(name, 0, List.of()), new Lookup.Version(0, 0, 0), false)));
+    }
+
+    /** Returns a resolver in which the services that a test refuses do not exist. Where the test fails, the answer is SERVFAIL. */
+    @API(status = API.Status.INTERNAL)
+    public DnsResolver restrictedTo(Function<String, Future<Boolean>> readable) {
+        return new DnsResolver(this, readable);
     }
 
     /** Resolves a name that may be abbreviated: {@code orders} means {@code orders.service.rollcall.}. Never fails. */
@@ -70,7 +96,7 @@ public final class DnsResolver {
         int question = 31 * name.hashCode() + type.intValue();
         int rotation = rotations.getAndIncrement(Math.floorMod(complete ? question : ~question, ROTATION_SLOTS));
         return answer(new DnsZone.Question(
-                new QueryData(lookup::find, catalog, version.index()), name, type, currentTtlSeconds(), rotation));
+                new QueryData(services, catalog, version.index()), name, type, currentTtlSeconds(), rotation));
     }
 
     /** Like {@link #lookUp}, but does not wait: the answer is SERVFAIL if a list is not in memory. */

@@ -17,7 +17,9 @@ public enum EventType {
     /** Removed after draining, or deleted by a client of the store. */
     DEREGISTERED,
     /** Removed because its lease ended without draining: the agent was killed or lost contact with the store. */
-    EXPIRED;
+    EXPIRED,
+    /** An operator has confirmed that the suspects of the service are gone. The event has no instance. */
+    CONFIRMED;
 
     private final String text = name().toLowerCase(Locale.ROOT);
 
@@ -28,7 +30,7 @@ public enum EventType {
 
     /** Whether the instance does not exist afterwards. */
     boolean isRemoval() {
-        return this == DEREGISTERED || this == EXPIRED;
+        return this == DEREGISTERED || this == EXPIRED || this == CONFIRMED;
     }
 
     static EventType of(Status status) {

@@ -25,6 +25,8 @@ public record HistoryEvent(long sequence, long timeMs, boolean late, int count, 
     }
 
     JsonObject encode() {
+        // Earlier releases drop the rest of a block after a type that they do not know.
+        boolean confirmed = change.type() == EventType.CONFIRMED;
         JsonObject json = new JsonObject()
                 .put("sequence", sequence)
                 .put("revision", change.revision())
@@ -32,11 +34,17 @@ public record HistoryEvent(long sequence, long timeMs, boolean late, int count, 
                 .put("service", change.service())
                 .put("instance", change.instance())
                 .put("address", change.address())
-                .put("event", change.type().text())
+                .put("event", (confirmed ? EventType.DEREGISTERED : change.type()).text())
                 .put("status", change.status().text())
                 .put("agent", change.agent());
         if (!change.reason().isEmpty()) {
             json.put("reason", change.reason());
+        }
+        if (confirmed) {
+            json.put("confirmed", true);
+        }
+        if (!change.user().isEmpty()) {
+            json.put("user", change.user());
         }
         if (late) {
             json.put("late", true);
@@ -61,9 +69,12 @@ public record HistoryEvent(long sequence, long timeMs, boolean late, int count, 
                         json.getString("service"),
                         json.getString("instance"),
                         json.getString("address", ""),
-                        EventType.parse(json.getString("event")),
+                        json.getBoolean("confirmed", false)
+                                ? EventType.CONFIRMED
+                                : EventType.parse(json.getString("event")),
                         Status.parse(json.getString("status")),
                         json.getString("agent", ""),
-                        json.getString("reason", "")));
+                        json.getString("reason", ""),
+                        json.getString("user", "")));
     }
 }

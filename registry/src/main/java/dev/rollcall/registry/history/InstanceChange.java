@@ -11,6 +11,7 @@ import dev.rollcall.registry.model.Status;
  * @param status after the change; for a removal the last one
  * @param agent the agent that registered the instance
  * @param reason one line; empty for none
+ * @param user who has requested the change; empty if it is unknown, or follows from a check or a lease
  */
 public record InstanceChange(
         long revision,
@@ -20,7 +21,21 @@ public record InstanceChange(
         EventType type,
         Status status,
         String agent,
-        String reason) {
+        String reason,
+        String user) {
+    /** Creates a change that no user has requested. */
+    public InstanceChange(
+            long revision,
+            String service,
+            String instance,
+            String address,
+            EventType type,
+            Status status,
+            String agent,
+            String reason) {
+        this(revision, service, instance, address, type, status, agent, reason, "");
+    }
+
     private static final int MAX_REASON_LENGTH = 256;
 
     public InstanceChange {
@@ -38,6 +53,6 @@ public record InstanceChange(
     }
 
     InstanceChange with(EventType newType, String newReason) {
-        return new InstanceChange(revision, service, instance, address, newType, status, agent, newReason);
+        return new InstanceChange(revision, service, instance, address, newType, status, agent, newReason, user);
     }
 }

@@ -1,12 +1,16 @@
 package dev.rollcall.registry.history;
 
 import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Pair;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -20,6 +24,8 @@ import org.slf4j.LoggerFactory;
 /** Derives what happened to instances from the changes of their records. Has no clock and no I/O. */
 final class InstanceTracker {
     private static final Logger LOG = LoggerFactory.getLogger(InstanceTracker.class);
+
+    private static final int MAX_CONFIRMATION = 2_000;
 
     private final Map<String, Known> instances = new HashMap<>();
     private final int maxInstances;
@@ -51,7 +57,8 @@ final class InstanceTracker {
             Status status,
             AgentIdentity agent,
             int definition,
-            String reason) {
+            String reason,
+            InstanceUsers users) {
         static Known of(Pair pair, Instance instance) {
             return new Known(
                     new KeyVersion(pair.createRevision(), pair.modRevision(), pair.lease()),
@@ -61,17 +68,34 @@ final class InstanceTracker {
                     instance.status(),
                     instance.agent(),
                     Objects.hash(instance.zone(), instance.weight(), instance.tags(), instance.meta()),
-                    InstanceChange.shortened(instance.details().reason()));
+                    InstanceChange.shortened(instance.details().reason()),
+                    instance.details().users());
         }
 
         InstanceChange change(EventType type, String why) {
-            return new InstanceChange(key.revision(), service, id, address, type, status, agent.id(), why);
+            String user = type == EventType.REGISTERED
+                    ? users.registration()
+                    : type == EventType.DRAINING ? users.drain() : "";
+            return change(type, why, user);
+        }
+
+        InstanceChange change(EventType type, String why, String user) {
+            return new InstanceChange(key.revision(), service, id, address, type, status, agent.id(), why, user);
         }
 
         InstanceChange removal(long atRevision) {
             EventType type = EventType.removalAfter(status);
             String why = type == EventType.EXPIRED ? "the agent did not renew the lease" : "";
-            return new InstanceChange(atRevision, service, id, address, type, status, agent.id(), why);
+            return new InstanceChange(
+                    atRevision,
+                    service,
+                    id,
+                    address,
+                    type,
+                    status,
+                    agent.id(),
+                    why,
+                    type == EventType.EXPIRED ? "" : users.drain());
         }
     }
 
@@ -116,6 +140,10 @@ final class InstanceTracker {
                     : observed(
                             removed.removal(pair.modRevision()), removed.key().lease());
         }
+        if (pair.key().startsWith(InstanceRecord.INSTANCES)
+                && pair.key().indexOf('/', InstanceRecord.INSTANCES.length()) < 0) {
+            return confirmation(pair);
+        }
         Instance instance = decode(pair);
         if (instance == null || !hasRoomFor(pair)) {
             return null;
@@ -129,29 +157,65 @@ final class InstanceTracker {
         return event == null ? null : observed(event, 0);
     }
 
+    /** Returns null if another program has written the key. */
+    private @Nullable Observed confirmation(Pair pair) {
+        String service = pair.key().substring(InstanceRecord.INSTANCES.length());
+        try {
+            JsonObject json =
+                    pair.value().length() > MAX_CONFIRMATION ? new JsonObject() : new JsonObject(pair.value());
+            if (!DnsLabel.isLegal(service) || !json.containsKey("lossConfirmed")) {
+                return null;
+            }
+            String user = json.getValue("user") instanceof String name ? InstanceUsers.truncated(name) : "";
+            return observed(
+                    new InstanceChange(
+                            pair.modRevision(),
+                            service,
+                            "",
+                            "",
+                            EventType.CONFIRMED,
+                            Status.CRITICAL,
+                            "",
+                            "the lost instances are gone",
+                            user),
+                    0);
+        } catch (DecodeException malformed) {
+            return null;
+        }
+    }
+
     private Observed observed(InstanceChange change, long lease) {
         return new Observed(change, change.type() == EventType.EXPIRED ? lease : 0, size());
     }
 
     private static @Nullable InstanceChange compare(Known before, Known now) {
+        boolean drain = before.status() == Status.DRAINING || now.status() == Status.DRAINING;
+        String drainUser = drain ? now.users().drain() : "";
         if (before.status() != now.status()) {
-            return now.change(EventType.of(now.status()), now.reason());
+            return now.change(EventType.of(now.status()), now.reason(), drainUser);
         }
         if (!before.agent().id().equals(now.agent().id())) {
             return now.change(
                     EventType.CHANGED,
-                    "registered by another agent, before by " + before.agent().id());
+                    "registered by another agent, before by " + before.agent().id(),
+                    now.users().registration());
         }
         if (!before.address().equals(now.address())) {
-            return now.change(EventType.CHANGED, "new address, before " + before.address());
+            return now.change(
+                    EventType.CHANGED,
+                    "new address, before " + before.address(),
+                    now.users().registration());
         }
         if (before.agent().epoch() != now.agent().epoch()) {
             return now.change(EventType.CHANGED, "the agent was restarted");
         }
         if (before.definition() != now.definition()) {
-            return now.change(EventType.CHANGED, "new zone, weight, tags or metadata");
+            return now.change(
+                    EventType.CHANGED,
+                    "new zone, weight, tags or metadata",
+                    now.users().registration());
         }
-        return before.reason().equals(now.reason()) ? null : now.change(EventType.CHANGED, now.reason());
+        return before.reason().equals(now.reason()) ? null : now.change(EventType.CHANGED, now.reason(), drainUser);
     }
 
     /** Whether the instances are certainly the same as at an earlier position. */

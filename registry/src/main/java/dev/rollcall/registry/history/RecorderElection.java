@@ -10,6 +10,7 @@ import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Put;
+import dev.rollcall.registry.port.KeyValueException;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -30,6 +31,7 @@ final class RecorderElection {
     private static final Logger LOG = LoggerFactory.getLogger(RecorderElection.class);
     private static final long CALL_TIMEOUT_MS = 5_000;
     private static final int TTL_SECONDS = 10;
+    private static final long DENIED_MS = 60_000;
 
     private final EventLoopExecutor loop;
     private final KeyValue store;
@@ -41,6 +43,7 @@ final class RecorderElection {
     private final KeyMirror<Change> mirror;
     private long candidacyTimer = -1;
     private volatile boolean elected;
+    private boolean mayWrite = true;
     private boolean closed;
 
     /** Bounds of the random time before this agent tries to become the recorder. */
@@ -101,7 +104,13 @@ final class RecorderElection {
 
     private void startLater(Throwable cause) {
         LOG.debug("history: cannot become the recorder: {}", cause.toString());
-        loop.after(backoff.nextDelayMs(), this::start);
+        boolean denied = cause instanceof KeyValueException refused && refused.isDenied();
+        // Each attempt costs the store a lease, and thousands of agents may lack the permission.
+        mayWrite = !denied;
+        loop.after(denied ? DENIED_MS : backoff.nextDelayMs(), () -> {
+            mayWrite = true;
+            start();
+        });
     }
 
     /** Handles the current value of the key, null if it does not exist. */
@@ -117,7 +126,7 @@ final class RecorderElection {
     }
 
     private void tryToWrite() {
-        if (closed || lease.isHeld()) {
+        if (closed || lease.isHeld() || !mayWrite) {
             return;
         }
         lease.grant(TTL_SECONDS)

@@ -15,6 +15,7 @@ import dev.rollcall.registry.port.KeyValue.TxnResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +29,7 @@ final class InstanceKeys {
     private final RetryQueue retries;
     private final Runnable onChange;
     private final Runnable onListedAgain;
+    private final Consumer<Throwable> onFailure;
     private final List<TrackedKey> previousKeys = new ArrayList<>();
     private TrackedKey instance;
     private TrackedKey endpoint;
@@ -84,8 +86,18 @@ final class InstanceKeys {
         }
     }
 
-    /** @param onListedAgain runs after each list but the first, so also after a restore of the store */
-    InstanceKeys(Registration.Shared shared, String service, String id, Runnable onChange, Runnable onListedAgain) {
+    /**
+     * @param onListedAgain runs after each list but the first, so also after a restore of the store
+     * @param onFailure receives the errors of the first list
+     */
+    InstanceKeys(
+            Registration.Shared shared,
+            String service,
+            String id,
+            Runnable onChange,
+            Runnable onListedAgain,
+            Consumer<Throwable> onFailure) {
+        this.onFailure = onFailure;
         this.onListedAgain = onListedAgain;
         this.loop = shared.loop();
         this.store = shared.store();
@@ -208,9 +220,23 @@ final class InstanceKeys {
             mirror.close();
         }
         assumed = false;
-        mirror = KeyMirror.ofAuditedKeys(loop, StoreSource.ofKeys(store, names()), this::changed, this::listed)
+        mirror = KeyMirror.ofAuditedKeys(loop, StoreSource.ofKeys(store, names()), new Changes(), this::listed)
                 .retryingIn(retries);
         return mirror;
+    }
+
+    private final class Changes implements KeyMirror.Listener<Change> {
+        @Override
+        public void changed(long revision, List<Change> changes) {
+            InstanceKeys.this.changed(changes);
+        }
+
+        @Override
+        public void failed(Throwable cause) {
+            if (!loaded) {
+                onFailure.accept(cause);
+            }
+        }
     }
 
     /** Returns conditions that are true if no key has changed since the last read or watch event. */
@@ -258,7 +284,7 @@ final class InstanceKeys {
         onChange.run();
     }
 
-    private void changed(long revision, List<Change> changes) {
+    private void changed(List<Change> changes) {
         boolean changed = false;
         for (Change change : changes) {
             Pair pair = change.pair();

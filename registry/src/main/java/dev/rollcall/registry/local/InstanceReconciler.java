@@ -41,6 +41,7 @@ final class InstanceReconciler implements SharedLease.Holder {
 
     private final EventLoopExecutor loop;
     private final KeyValue store;
+    private final AgentUser agentUser;
     private final Desired desired;
     private final InstanceKeys keys;
     private final SharedLease.Pool pool;
@@ -92,6 +93,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         this.loop = shared.loop();
         this.backoff = new Backoff(50, 3_000, loop.random());
         this.store = shared.store();
+        this.agentUser = shared.user();
         this.agent = shared.agent();
         this.desired = desired;
         Instance instance = desired.instance(agent);
@@ -100,7 +102,8 @@ final class InstanceReconciler implements SharedLease.Holder {
                 instance.service(),
                 instance.id(),
                 this::reconcile,
-                () -> leases.forEach(SharedLease::auditSoon));
+                () -> leases.forEach(SharedLease::auditSoon),
+                this::noteRefusal);
         this.pool = shared.leases();
         this.watchStarts = shared.watchStarts();
     }
@@ -222,19 +225,31 @@ final class InstanceReconciler implements SharedLease.Holder {
 
     private void retry(Throwable cause) {
         state = state == RegistrationState.CONFLICT ? state : RegistrationState.WAITING;
-        if (cause instanceof KeyValueException error && error.isFull()) {
-            RegistrationRefusedException refused =
-                    new RegistrationRefusedException(toString(), String.valueOf(error.getMessage()));
-            if (refusal == null) {
-                LOG.warn("{}", refused.getMessage());
-            }
-            refusal = error.getMessage();
-            endWaiters(waiter -> waiter.fail(refused));
-        }
+        noteRefusal(cause);
         long delayMs = backoff.nextDelayMs();
         LOG.debug("{}: next attempt in {} ms: {}", this, delayMs, cause.toString());
         loop.cancel(retryTimer);
         retryTimer = loop.after(delayMs, this::reconcile);
+    }
+
+    private static boolean isRefusal(Throwable cause) {
+        return cause instanceof KeyValueException error && (error.isFull() || error.isDenied());
+    }
+
+    private void noteRefusal(Throwable cause) {
+        if (!isRefusal(cause)) {
+            return;
+        }
+        boolean denied = ((KeyValueException) cause).isDenied();
+        String reason = denied
+                ? agentUser.denial(desired.instance(agent).service(), cause)
+                : String.valueOf(cause.getMessage());
+        RegistrationRefusedException refused = new RegistrationRefusedException(toString(), reason, denied);
+        if (refusal == null) {
+            LOG.warn("{}", refused.getMessage());
+        }
+        refusal = reason;
+        endWaiters(waiter -> waiter.fail(refused));
     }
 
     private Future<Void> step() {
@@ -376,7 +391,7 @@ final class InstanceReconciler implements SharedLease.Holder {
     private Future<Void> writeFailed(SharedLease lease, long leaseId, Throwable cause) {
         if (cause instanceof KeyValueException refused && refused.isLeaseNotFound()) {
             lease.notFound(leaseId);
-        } else if (!(cause instanceof KeyValueException refused && refused.isFull())) {
+        } else if (!isRefusal(cause)) {
             keys.refresh();
         }
         return Future.failedFuture(cause);

@@ -50,7 +50,11 @@ public final class LocalServices {
     private final Probes probes;
     private final EndpointTable table;
     private final long drainDelayMs;
-    private final HostAddresses addresses = new HostAddresses();
+    private final HostAddresses addresses;
+    private final AgentUser agentUser;
+    /** Who requests the changes; empty for this agent. */
+    private final String user;
+
     private final Registrations registrations;
     private final @Nullable SavedServicesFile file;
 
@@ -79,6 +83,9 @@ public final class LocalServices {
         this.loop = loop;
         this.probes = newProbes.apply(loop);
         this.table = table;
+        this.addresses = new HostAddresses();
+        this.agentUser = new AgentUser();
+        this.user = "";
         this.drainDelayMs = options.drainDelay().toMillis();
         Registration.Shared shared = new Registration.Shared(
                 loop,
@@ -90,6 +97,7 @@ public final class LocalServices {
                 probes,
                 agent,
                 addresses,
+                agentUser,
                 new Owner());
         this.registrations = new Registrations(
                 (definition, configured) -> new Registration(shared, definition, configured),
@@ -125,6 +133,41 @@ public final class LocalServices {
                 agent,
                 table,
                 LocalServicesOptions.of(requireAddresses(definitions), drainDelay));
+    }
+
+    private LocalServices(LocalServices services, String user) {
+        this.loop = services.loop;
+        this.probes = services.probes;
+        this.table = services.table;
+        this.drainDelayMs = services.drainDelayMs;
+        this.addresses = services.addresses;
+        this.agentUser = services.agentUser;
+        this.registrations = services.registrations;
+        this.file = services.file;
+        this.user = user;
+    }
+
+    /**
+     * Returns the same services for the changes that a user requests, so that records and history name that user. Permissions
+     * are not checked.
+     *
+     * @param requester empty for the user of this agent
+     */
+    public LocalServices as(String requester) {
+        return new LocalServices(this, requester);
+    }
+
+    /**
+     * Sets the user of this agent. While there is one, records name users, and omit the targets and outputs of checks.
+     *
+     * @param name empty while authentication is disabled
+     */
+    public void setAgentUser(String name) {
+        loop.run(() -> {
+            if (agentUser.set(name)) {
+                registrations.refreshStarted();
+            }
+        });
     }
 
     private static List<ServiceDefinition> requireAddresses(List<ServiceDefinition> definitions) {
@@ -217,7 +260,7 @@ public final class LocalServices {
                 definition.name(),
                 String.valueOf(definition.id()),
                 true,
-                () -> registrations.register(definition, keepChecks));
+                () -> registrations.register(definition, keepChecks, user));
     }
 
     /**
@@ -274,7 +317,7 @@ public final class LocalServices {
                 service,
                 id,
                 false,
-                () -> registrations.require(service, id).setMaintenance(maintenanceReason(enabled, reason)));
+                () -> registrations.require(service, id).setMaintenance(maintenanceReason(enabled, reason), user));
     }
 
     /**
@@ -285,11 +328,20 @@ public final class LocalServices {
      */
     public Future<Void> setAgentMaintenance(boolean enabled, String reason) {
         return loop.call(() -> {
-            if (registrations.setAgentMaintenance(maintenanceReason(enabled, reason)) && file != null) {
+            String mode = maintenanceReason(enabled, reason);
+            if (enabled != registrations.isAgentInMaintenance()) {
+                registrations.all().forEach(registration -> registration.setDrainUser(user));
+            }
+            if (registrations.setAgentMaintenance(mode) && file != null) {
                 file.changed();
             }
             return save();
         });
+    }
+
+    /** Whether the mode of {@link #setAgentMaintenance} is on. */
+    public Future<Boolean> isAgentInMaintenance() {
+        return loop.call(() -> Future.succeededFuture(registrations.isAgentInMaintenance()));
     }
 
     private static @Nullable String maintenanceReason(boolean enabled, String reason) {
@@ -302,12 +354,12 @@ public final class LocalServices {
 
     /** Adds a check to an instance, or replaces the one with the same id. */
     public Future<Void> addCheck(String service, String id, CheckDefinition check) {
-        return change(service, id, true, () -> registrations.addCheck(service, id, check));
+        return change(service, id, true, () -> registrations.addCheck(service, id, check, user));
     }
 
     /** Removes a check. Without any other, a service gets the same default check as without any from the start. */
     public Future<Void> removeCheck(String service, String id, String checkId) {
-        return change(service, id, true, () -> registrations.removeCheck(service, id, checkId));
+        return change(service, id, true, () -> registrations.removeCheck(service, id, checkId, user));
     }
 
     /**
@@ -413,7 +465,7 @@ public final class LocalServices {
         return loop.call(() -> {
             List<Registration> selected = registrations.of(service);
             boolean changed = selected.stream().anyMatch(Registration::isDrainRequested);
-            selected.forEach(Registration::undrain);
+            selected.forEach(registration -> registration.undrain(user));
             return saveOrWarn(changed);
         });
     }
@@ -436,7 +488,7 @@ public final class LocalServices {
 
     private Future<List<DrainResult>> writeDraining(List<Registration> selected, String reason) {
         List<Future<DrainResult>> writes = selected.stream()
-                .map(registration -> registration.drain(reason))
+                .map(registration -> registration.drain(reason, user))
                 .toList();
         return loop.withTimeout(DRAIN_WRITE_TIMEOUT_MS, Future.all(writes))
                 .map(ignored -> writes.stream().map(Future::result).toList());

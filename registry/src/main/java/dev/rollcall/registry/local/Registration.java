@@ -11,6 +11,7 @@ import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
+import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue;
@@ -38,6 +39,7 @@ final class Registration implements InstanceReconciler.Desired {
     private final EventLoopExecutor loop;
     private final Owner owner;
     private final HostAddresses addresses;
+    private final AgentUser agentUser;
     private final boolean configured;
     private final HealthChecks checks;
     private final CriticalTimer criticalTimer;
@@ -66,6 +68,11 @@ final class Registration implements InstanceReconciler.Desired {
     /** Whether the record is deleted until the instance is healthy again. */
     private boolean withdrawn;
 
+    /** The users of the last requests; empty for this agent, or if there was none. */
+    private InstanceUsers users = InstanceUsers.NONE;
+
+    private boolean drainedOnce;
+
     /** Is told what the registrations of an agent cannot handle themselves. */
     interface Owner {
         /** A check has reached its limit, see {@link CheckDefinition#deregisterAfter}. */
@@ -85,6 +92,7 @@ final class Registration implements InstanceReconciler.Desired {
             Probes probes,
             AgentIdentity agent,
             HostAddresses addresses,
+            AgentUser user,
             Owner owner) {}
 
     /**
@@ -95,6 +103,7 @@ final class Registration implements InstanceReconciler.Desired {
         this.owner = shared.owner();
         this.loop = shared.loop();
         this.addresses = shared.addresses();
+        this.agentUser = shared.user();
         this.isNew = !configured;
         this.declared = declared;
         this.heapBytes = configured ? 0 : declared.heapBytes();
@@ -138,14 +147,15 @@ final class Registration implements InstanceReconciler.Desired {
         Map<String, ReportedStatus> reported = new HashMap<>();
         // Default check ids contain the id of the instance.
         checks.reported().forEach((checkId, status) -> reported.put(checkId.replace(id(), stableId()), status));
-        return reported.isEmpty() && !drainRequested && maintenance == null
+        return reported.isEmpty() && !drainRequested && maintenance == null && users.equals(InstanceUsers.NONE)
                 ? null
-                : new SavedInstance(name(), drainRequested, reported);
+                : new SavedInstance(name(), drainRequested, reported, users);
     }
 
     /** Continues with the state of an earlier run, before the first {@link #refresh}. */
     void resume(SavedInstance earlier) {
         isNew = false;
+        users = earlier.users();
         checks.resume(earlier.checks());
         reportedStatuses = statuses(earlier.checks());
         if (earlier.drained()) {
@@ -205,6 +215,16 @@ final class Registration implements InstanceReconciler.Desired {
     /** Whether the store has refused the first record of this instance, so that there is nothing to drain. */
     private boolean isRefused() {
         return reconciler.refusal() != null && reconciler.storedRevision() == 0;
+    }
+
+    /** Names the user of the next change of the definition. */
+    void setRegistrationUser(String user) {
+        users = InstanceUsers.of(user, users.drain());
+    }
+
+    /** Names the user of the next start or end of a drain or of the maintenance mode. */
+    void setDrainUser(String user) {
+        users = InstanceUsers.of(users.registration(), user);
     }
 
     /** Changes the definition in place. The service and id must be the same. */
@@ -291,13 +311,19 @@ final class Registration implements InstanceReconciler.Desired {
      *
      * @param reason null to end it
      */
-    boolean setMaintenance(@Nullable String reason) {
+    boolean setMaintenance(@Nullable String reason, String user) {
         boolean changed = !Objects.equals(maintenance, reason);
         if (changed) {
+            setDrainUser(user);
             maintenance = reason;
             modeChanged();
         }
         return changed;
+    }
+
+    /** Continues the maintenance mode of an earlier run. */
+    void resumeMaintenance(@Nullable String reason) {
+        setMaintenance(reason, users.drain());
     }
 
     /** @param reason of the maintenance mode of the agent; null if it is off */
@@ -322,7 +348,10 @@ final class Registration implements InstanceReconciler.Desired {
      *
      * @param reason for the history; ignored if the instance is draining already
      */
-    Future<DrainResult> drain(String reason) {
+    Future<DrainResult> drain(String reason, String user) {
+        if (drainReason == null) {
+            setDrainUser(user);
+        }
         drainReason = drainReason == null ? reason : drainReason;
         drainRequested = drainRequested || reason.equals(DRAIN_REQUESTED);
         Promise<DrainResult> promise = drainPromise;
@@ -338,7 +367,10 @@ final class Registration implements InstanceReconciler.Desired {
     }
 
     /** Cancels draining. */
-    void undrain() {
+    void undrain(String user) {
+        if (drainReason != null) {
+            setDrainUser(user);
+        }
         drainReason = null;
         drainRequested = false;
         Promise<DrainResult> promise = drainPromise;
@@ -381,10 +413,20 @@ final class Registration implements InstanceReconciler.Desired {
     public Instance instance(AgentIdentity agent) {
         Status status = isDraining() ? Status.DRAINING : checks.status();
         String mode = maintenanceReason();
-        String reason = mode != null ? PlainText.escape(mode) : drainReason != null ? drainReason : checks.reason();
+        // Every reader of the service sees the record, but targets and outputs of checks are for its owners.
+        boolean open = !agentUser.exists();
+        String reason = mode != null
+                ? PlainText.escape(mode)
+                : drainReason != null ? drainReason : open ? checks.reason() : checks.reasonWithoutOutput();
+        drainedOnce |= isDraining();
         return Instance.of(definition, status, agent)
-                .withDetails(new InstanceDetails(reason, checks.summaries(), definition.consul())
-                        .withAgentAddress(addresses.lastKnown()));
+                .withDetails(new InstanceDetails(
+                        reason,
+                        open ? checks.summaries() : checks.summariesWithoutTargets(),
+                        definition.consul(),
+                        addresses.lastKnown(),
+                        InstanceUsers.of(
+                                agentUser.or(users.registration()), drainedOnce ? agentUser.or(users.drain()) : "")));
     }
 
     @Override

@@ -121,7 +121,7 @@ final class Registrations {
             }
             if (earlier != null) {
                 registration.resume(earlier);
-                registration.setMaintenance(savedMaintenance.remove(earlier.name()));
+                registration.resumeMaintenance(savedMaintenance.remove(earlier.name()));
             }
         }
         setAgentMaintenance(saved.agentMaintenance());
@@ -139,6 +139,10 @@ final class Registrations {
         agentMaintenance = reason;
         all.forEach(registration -> registration.setAgentMaintenance(reason));
         return true;
+    }
+
+    boolean isAgentInMaintenance() {
+        return agentMaintenance != null;
     }
 
     /** Returns what has to be kept for {@link #restore}. */
@@ -210,6 +214,12 @@ final class Registrations {
         refresh();
     }
 
+    void refreshStarted() {
+        if (started) {
+            refresh();
+        }
+    }
+
     /** Applies a change of the host's addresses. */
     void refresh() {
         for (Registration registration : all) {
@@ -217,7 +227,7 @@ final class Registrations {
             index(registration);
             String reason = savedMaintenance.remove(registration.name());
             if (reason != null) {
-                registration.setMaintenance(reason);
+                registration.resumeMaintenance(reason);
             }
         }
     }
@@ -227,7 +237,7 @@ final class Registrations {
      *
      * @param keepChecks whether checks of a registered instance stay if the definition has none with their id
      */
-    boolean register(ServiceDefinition definition, boolean keepChecks) {
+    boolean register(ServiceDefinition definition, boolean keepChecks, String user) {
         String id = definition.id();
         if (id == null) {
             throw new InvalidServiceException("service " + definition.name() + " needs an id to be registered");
@@ -239,6 +249,7 @@ final class Registrations {
             requireRoom(1, named.checks().size());
             requireBytes(named.heapBytes());
             Registration added = factory.create(named, false);
+            added.setRegistrationUser(user);
             added.setAgentMaintenance(agentMaintenance);
             add(added);
             startAfterDeparture(added, named.name() + "/" + id);
@@ -247,7 +258,8 @@ final class Registrations {
         requireChangeable(existing);
         return change(
                 existing,
-                keepChecks ? withOtherChecks(named, existing.declared().checks()) : named);
+                keepChecks ? withOtherChecks(named, existing.declared().checks()) : named,
+                user);
     }
 
     private static ServiceDefinition withOtherChecks(ServiceDefinition definition, List<CheckDefinition> others) {
@@ -259,26 +271,26 @@ final class Registrations {
     }
 
     /** Adds a check to an instance, or replaces the one with the same id. */
-    boolean addCheck(String service, String id, CheckDefinition check) {
+    boolean addCheck(String service, String id, CheckDefinition check, String user) {
         Registration registration = require(service, id);
         requireChangeable(registration);
         List<CheckDefinition> checks = new ArrayList<>(registration.declared().checks());
         checks.removeIf(other -> other.id().equals(check.id()));
         checks.add(check);
-        return change(registration, registration.declared().withChecks(checks).withCheckIds());
+        return change(registration, registration.declared().withChecks(checks).withCheckIds(), user);
     }
 
-    boolean removeCheck(String service, String id, String checkId) {
+    boolean removeCheck(String service, String id, String checkId, String user) {
         Registration registration = require(service, id);
         requireChangeable(registration);
         List<CheckDefinition> checks = new ArrayList<>(registration.declared().checks());
         if (!checks.removeIf(check -> check.id().equals(checkId))) {
             throw UnknownServiceException.check(service, id, checkId);
         }
-        return change(registration, registration.declared().withChecks(checks));
+        return change(registration, registration.declared().withChecks(checks), user);
     }
 
-    private boolean change(Registration registration, ServiceDefinition definition) {
+    private boolean change(Registration registration, ServiceDefinition definition, String user) {
         requireAllowed(definition.checks());
         requireRoom(
                 0, definition.checks().size() - registration.declared().checks().size());
@@ -289,6 +301,7 @@ final class Registrations {
         usedBytes -= registration.heapBytes();
         usedChecks +=
                 definition.checks().size() - registration.declared().checks().size();
+        registration.setRegistrationUser(user);
         registration.change(definition);
         usedBytes += registration.heapBytes();
         index(registration);

@@ -3,6 +3,7 @@ package dev.rollcall.registry.local;
 import static java.util.Objects.requireNonNull;
 
 import dev.rollcall.registry.check.ReportedStatus;
+import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.json.Json;
@@ -20,7 +21,11 @@ import java.util.TreeMap;
  * @param drained whether a drain was requested and not undone
  * @param checks state of the TTL checks, by check id
  */
-record SavedInstance(String name, boolean drained, Map<String, ReportedStatus> checks) {
+record SavedInstance(String name, boolean drained, Map<String, ReportedStatus> checks, InstanceUsers users) {
+    SavedInstance(String name, boolean drained, Map<String, ReportedStatus> checks) {
+        this(name, drained, checks, InstanceUsers.NONE);
+    }
+
     SavedInstance {
         checks = Map.copyOf(checks);
     }
@@ -45,7 +50,11 @@ record SavedInstance(String name, boolean drained, Map<String, ReportedStatus> c
                                 .put("status", report.status().text())
                                 .put("output", report.output())
                                 .put("atMs", report.atMs())));
-        return new JsonObject().put("name", name).put("drained", drained).put("checks", reports);
+        JsonObject json =
+                new JsonObject().put("name", name).put("drained", drained).put("checks", reports);
+        return users.equals(InstanceUsers.NONE)
+                ? json
+                : json.put("registrationUser", users.registration()).put("drainUser", users.drain());
     }
 
     /** @throws RuntimeException if a field is missing or invalid */
@@ -67,6 +76,10 @@ record SavedInstance(String name, boolean drained, Map<String, ReportedStatus> c
             checks.put(
                     id, new ReportedStatus(status, requireNonNull(report.getString("output")), report.getLong("atMs")));
         }
-        return new SavedInstance(requireNonNull(json.getString("name")), json.getBoolean("drained"), checks);
+        return new SavedInstance(
+                requireNonNull(json.getString("name")),
+                json.getBoolean("drained"),
+                checks,
+                InstanceUsers.of(json.getString("registrationUser", ""), json.getString("drainUser", "")));
     }
 }

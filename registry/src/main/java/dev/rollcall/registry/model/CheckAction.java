@@ -33,7 +33,7 @@ public sealed interface CheckAction {
     Type type();
 
     /**
-     * Returns what is checked, for status displays and log lines. Contains no credentials, headers, request bodies or
+     * Returns what is checked, for status displays and log lines. Contains no credentials, URL parameters, headers, request bodies or
      * command arguments, which can be secrets.
      */
     String target();
@@ -90,7 +90,7 @@ public sealed interface CheckAction {
                 throw new InvalidServiceException(
                         "the body of a check is too long: use at most " + MAX_TEXT + " characters");
             }
-            tls = requireTls(withoutCredentials(url), url.startsWith("https://"), tls);
+            tls = requireTls(withoutSecrets(url), url.startsWith("https://"), tls);
         }
 
         /** Creates a GET request without options. */
@@ -105,11 +105,11 @@ public sealed interface CheckAction {
 
         @Override
         public String target() {
-            return withoutCredentials(url);
+            return withoutSecrets(url);
         }
 
-        private static String withoutCredentials(String url) {
-            return url.indexOf('@') < 0 ? url : url.replaceFirst("^(https?://)[^/?#]*@", "$1");
+        private static String withoutSecrets(String url) {
+            return withoutParameters(url.indexOf('@') < 0 ? url : url.replaceFirst("^(https?://)[^/?#]*@", "$1"));
         }
 
         @Override
@@ -338,7 +338,19 @@ public sealed interface CheckAction {
                 : new Grpc(HostPort.parse(withHost(target.substring(0, slash))), target.substring(slash + 1), tls);
     }
 
-    private static InvalidServiceException invalid(String url) {
+    private static String withoutParameters(String url) {
+        for (int at = 0; at < url.length(); at++) {
+            if ("?#;".indexOf(url.charAt(at)) >= 0) {
+                return url.substring(0, at);
+            }
+        }
+        return url;
+    }
+
+    private static InvalidServiceException invalid(String given) {
+        String url = withoutParameters(given);
+        // A password can contain the characters that begin parameters.
+        url = given.indexOf('@', url.length()) < 0 ? url : url.replaceFirst("//.*", "//...");
         int credentialsEnd = url.lastIndexOf('@');
         return new InvalidServiceException(
                 "check '" + (credentialsEnd < 0 ? url : "..." + url.substring(credentialsEnd))

@@ -55,7 +55,8 @@ public final class Footprint {
         long own = SHARING_INSTANCE_BYTES
                 + of(instance.id(), instance.address(), instance.agent().id(), details.reason())
                 + (details.agentAddress().equals(instance.address()) ? 0 : of(details.agentAddress()))
-                + (references == 0 ? 0 : ENTRY_BYTES + 4L * references);
+                + (references == 0 ? 0 : ENTRY_BYTES + 4L * references)
+                + of(details.users());
         long json = JSON_BYTES + 3L * references + JsonSize.of(instance.zone()) + JsonSize.of(details.consul());
         for (String tag : instance.tags()) {
             json += JsonSize.of(tag);
@@ -75,11 +76,16 @@ public final class Footprint {
         long bytes = INSTANCE_BYTES
                 + of(instance.service(), instance.id(), instance.address(), instance.zone())
                 + of(instance.agent().id(), details.agentAddress(), details.reason(), details.consul())
-                + of(instance.tags(), instance.meta());
+                + of(instance.tags(), instance.meta())
+                + of(details.users());
         for (CheckSummary check : details.checks()) {
             bytes += ENTRY_BYTES + of(check.id(), check.name(), check.type());
         }
         return bytes;
+    }
+
+    private static long of(InstanceUsers users) {
+        return users.equals(InstanceUsers.NONE) ? 0 : ENTRY_BYTES + of(users.registration(), users.drain());
     }
 
     static long of(ServiceDefinition service) {

@@ -12,7 +12,8 @@ import java.util.List;
  * @param consul attributes that only the Consul API knows, as a JSON object; empty for none
  * @param agentAddress host name or IP address of the agent that wrote the record; empty if it is unknown
  */
-public record InstanceDetails(String reason, List<CheckSummary> checks, String consul, String agentAddress) {
+public record InstanceDetails(
+        String reason, List<CheckSummary> checks, String consul, String agentAddress, InstanceUsers users) {
     public static final InstanceDetails NONE = new InstanceDetails("", List.of(), "");
 
     public InstanceDetails {
@@ -22,6 +23,11 @@ public record InstanceDetails(String reason, List<CheckSummary> checks, String c
         }
     }
 
+    /** Creates details without users. */
+    public InstanceDetails(String reason, List<CheckSummary> checks, String consul, String agentAddress) {
+        this(reason, checks, consul, agentAddress, InstanceUsers.NONE);
+    }
+
     /** Creates details without the address of the agent. */
     public InstanceDetails(String reason, List<CheckSummary> checks, String consul) {
         this(reason, checks, consul, "");
@@ -29,11 +35,11 @@ public record InstanceDetails(String reason, List<CheckSummary> checks, String c
 
     /** Returns the details with another reason. */
     public InstanceDetails withReason(String newReason) {
-        return new InstanceDetails(newReason, checks, consul, agentAddress);
+        return new InstanceDetails(newReason, checks, consul, agentAddress, users);
     }
 
     /** Returns the details with another address of the agent; empty for none. */
     public InstanceDetails withAgentAddress(String host) {
-        return new InstanceDetails(reason, checks, consul, host);
+        return new InstanceDetails(reason, checks, consul, host, users);
     }
 }

@@ -53,6 +53,10 @@ public final class InstanceRecord {
                             .map(InstanceRecord::encodeCheck)
                             .toList()));
         }
+        InstanceUsers users = details.users();
+        if (!users.equals(InstanceUsers.NONE)) {
+            record.put("users", JsonObject.of("registration", users.registration(), "drain", users.drain()));
+        }
         if (!details.consul().isEmpty()) {
             record.put("consul", new JsonObject(details.consul()));
         }

@@ -52,7 +52,13 @@ final class RecordDecoder {
                     text(check, "id"), text(check, "name"), text(check, "type"), Status.parse(text(check, "status"))));
         }
         String consul = json.getValue("consul") == null ? "" : consul(object(json, "consul"));
-        return new InstanceDetails(text(json, "reason"), checks, consul);
+        JsonObject users = object(json, "users");
+        return new InstanceDetails(
+                text(json, "reason"),
+                checks,
+                consul,
+                "",
+                InstanceUsers.of(text(users, "registration"), text(users, "drain")));
     }
 
     /** Clients of Consul receive these attributes as they are, and reject a whole list for one of the wrong type. */

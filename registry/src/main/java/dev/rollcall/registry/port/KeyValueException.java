@@ -41,6 +41,11 @@ public final class KeyValueException extends RuntimeException {
         return code == GrpcStatus.RESOURCE_EXHAUSTED;
     }
 
+    /** Whether the store has refused the user of the call, so that it had no effect. */
+    public boolean isDenied() {
+        return code == GrpcStatus.PERMISSION_DENIED;
+    }
+
     /** Whether the store does not implement an optional method. */
     public boolean isUnimplemented() {
         return code == GrpcStatus.UNIMPLEMENTED;

@@ -359,9 +359,18 @@ public final class EndpointTable implements Lookup {
      * store has recorded it. Fails if the store is unavailable.
      */
     public Future<Integer> confirmLosses(String service) {
+        return confirmLosses(service, "", store);
+    }
+
+    /**
+     * Like {@link #confirmLosses(String)}, with other credentials than those of the table.
+     *
+     * @param user for the history; empty for none
+     */
+    public Future<Integer> confirmLosses(String service, String user, KeyValue writer) {
         return loop.call(() -> {
             int suspects = model.snapshot().service(service).suspects();
-            return LossConfirmation.write(loop, store, service)
+            return LossConfirmation.write(loop, writer, service, user)
                     .compose(revision -> {
                         if (snapshot().holdsAll()) {
                             return awaitRevision(revision, CONFIRM_TIMEOUT_MS);

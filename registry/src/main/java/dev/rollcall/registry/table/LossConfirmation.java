@@ -2,6 +2,7 @@ package dev.rollcall.registry.table;
 
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Put;
 import io.vertx.core.Future;
@@ -23,12 +24,10 @@ final class LossConfirmation {
     private LossConfirmation() {}
 
     /** Writes the key and returns its revision. */
-    static Future<Long> write(EventLoopExecutor loop, KeyValue store, String service) {
-        String value = new JsonObject()
-                .put(
-                        "lossConfirmed",
-                        Instant.ofEpochMilli(loop.currentTimeMillis()).toString())
-                .encode();
+    static Future<Long> write(EventLoopExecutor loop, KeyValue store, String service, String user) {
+        JsonObject json = JsonObject.of(
+                "lossConfirmed", Instant.ofEpochMilli(loop.currentTimeMillis()).toString());
+        String value = (user.isEmpty() ? json : json.put("user", InstanceUsers.truncated(user))).encode();
         return loop.withTimeout(CALL_TIMEOUT_MS, store.grant(LEASE_SECONDS)).compose(lease -> {
             Put write = new Put(InstanceRecord.INSTANCES + service, value, lease.leaseId());
             return loop.withTimeout(CALL_TIMEOUT_MS, store.txn(List.of(), List.of(write), List.of()))

@@ -66,7 +66,8 @@ final class SharedTexts {
                 .meta(meta)
                 .weight(instance.weight())
                 .ttlSeconds(instance.ttlSeconds())
-                .details(new InstanceDetails(details.reason(), checks, held.apply(details.consul()), agentAddress))
+                .details(new InstanceDetails(
+                        details.reason(), checks, held.apply(details.consul()), agentAddress, details.users()))
                 .build();
     }
 

@@ -33,6 +33,8 @@ public final class RollcallOptions {
     private Duration cacheMaxAge = Duration.ofHours(1);
     private RequestObserver observer = RequestObserver.NONE;
 
+    private @Nullable String token;
+
     private RollcallOptions() {}
 
     /**
@@ -88,6 +90,7 @@ public final class RollcallOptions {
         copy.cacheDirectory = cacheDirectory;
         copy.cacheMaxAge = cacheMaxAge;
         copy.observer = observer;
+        copy.token = token;
         change.accept(copy);
         return copy;
     }
@@ -105,6 +108,20 @@ public final class RollcallOptions {
             copy.certificateFile = certificate;
             copy.keyFile = key;
         });
+    }
+
+    /** Sets the token for agents with {@code --require-read-permission}. Surrounding white space is ignored. */
+    public RollcallOptions withToken(String text) {
+        String stripped = text.strip();
+        if (!stripped.matches("[!-~]+")) {
+            throw new IllegalArgumentException("the token is not one word: use the output of 'rollcall token create'");
+        }
+        return with(copy -> copy.token = stripped);
+    }
+
+    @Nullable
+    String token() {
+        return token;
     }
 
     private void requireTls() {

@@ -77,11 +77,13 @@ final class ServiceStream {
             reopenLater(connection, "the agent allows only " + connection.maxActiveStreams() + " streams");
             return;
         }
+        RequestOptions get = new RequestOptions()
+                .setMethod(HttpMethod.GET)
+                .setURI("/v1/services/" + service)
+                .putHeader(HttpHeaders.ACCEPT, EVENT_STREAM);
+        String token = options.token();
         connection
-                .request(new RequestOptions()
-                        .setMethod(HttpMethod.GET)
-                        .setURI("/v1/services/" + service)
-                        .putHeader(HttpHeaders.ACCEPT, EVENT_STREAM))
+                .request(token == null ? get : get.putHeader(HttpHeaders.AUTHORIZATION, "Bearer " + token))
                 .compose(opened -> {
                     if (number != streamNumber) {
                         opened.reset();
@@ -131,6 +133,13 @@ final class ServiceStream {
         String type = response.getHeader(HttpHeaders.CONTENT_TYPE);
         if (response.statusCode() >= 500) {
             link.disconnect(connection, "status " + response.statusCode());
+            return;
+        }
+        if (response.statusCode() == 401 || response.statusCode() == 403) {
+            reopenLater(
+                    connection,
+                    "status " + response.statusCode()
+                            + ": set a token that may read the service with RollcallOptions.withToken");
             return;
         }
         if (response.statusCode() != 200 || type == null || !type.startsWith(EVENT_STREAM)) {

@@ -1,0 +1,29 @@
+package dev.rollcall.registry.dns;
+
+import dev.rollcall.registry.model.Instance;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+
+/** The part of a catalog whose services pass a test. */
+record ReadableNames(DnsCatalog all, Function<String, Future<Boolean>> readable) implements DnsCatalog {
+    @Override
+    public Future<List<Instance>> at(String address) {
+        return all.at(address)
+                .compose(found -> Future.all(found.stream()
+                                .map(Instance::service)
+                                .map(readable)
+                                .toList())
+                        .map(shown -> IntStream.range(0, found.size())
+                                .filter(shown::<Boolean>resultAt)
+                                .mapToObj(found::get)
+                                .toList()));
+    }
+
+    /** Every tag seems to exist, so that the answer tells nothing about other services. */
+    @Override
+    public Future<Boolean> hasTag(String tag) {
+        return Future.succeededFuture(true);
+    }
+}
