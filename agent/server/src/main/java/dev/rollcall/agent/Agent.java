@@ -206,9 +206,9 @@ public final class Agent {
         StatusProbes probes = new StatusProbes(
                 vertx,
                 ClientOptions.DEFAULT.withTls(config.tls().members()).forForwarding(),
-                config.auth().agent());
-        Backend own = role.backendAs(config.auth().agent());
+                connection -> OwnUsers.atMember(connection, role, config.auth().agent()));
         Discovery discovery = new Discovery(vertx, config, metrics, dns, ownAddresses, role, probes, connections.max());
+        Backend own = discovery.ownBackend();
         BackendHealth health = new BackendHealth(own, role, HEALTH_TIMEOUT, recovery::text, discovery::checkProblem);
         return new Components(role, own, health, probes, discovery);
     }
@@ -294,11 +294,14 @@ public final class Agent {
         components = created;
         await(created.role().start());
         GrpcMetrics calls = new GrpcMetrics(metrics);
-        GatewayRoutes gateway =
-                new GatewayRoutes(created.role().backend(), config.limits().maxRequestBytes(), calls, connections);
+        GatewayRoutes gateway = new GatewayRoutes(
+                created.discovery().gate().noteFailures(created.role().backend()),
+                config.limits().maxRequestBytes(),
+                calls,
+                connections);
         new LimitMetrics(metrics).gateway(gateway);
-        DiagnosticsRoutes diagnostics =
-                new DiagnosticsRoutes(created.role().backend(), config.log()::flags, ProcessLog::recentLines);
+        DiagnosticsRoutes diagnostics = new DiagnosticsRoutes(
+                created.discovery().gate()::requireRoot, config.log()::flags, ProcessLog::recentLines);
         // A router has mutable state, so each event loop has its own.
         ThreadLocal<Router> routers = ThreadLocal.withInitial(() -> router(created, gateway, diagnostics));
         httpHandler = request -> routers.get().handle(request);

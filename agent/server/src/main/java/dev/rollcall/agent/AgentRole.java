@@ -19,9 +19,14 @@ interface AgentRole extends BackendHealth.Role {
         return backend();
     }
 
-    /** Executes the calls of this agent as this user, which logs in if the store requires it. */
-    default Backend backendAs(AgentConfig.@Nullable Credentials user) {
-        return as(user, ownBackend());
+    /** Returns the login of {@code --agent-user} that the role has for calls of its own; null for none. */
+    default @Nullable AuthenticatedBackend login() {
+        return null;
+    }
+
+    /** Whether the store in this process requires authentication; null without one. */
+    default @Nullable Boolean requiresAuthentication() {
+        return null;
     }
 
     /** Adds the credentials of a user to a backend; null for none. */

@@ -6,6 +6,7 @@ import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
+import dev.rollcall.agent.client.AuthenticatedBackend;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.Lease;
@@ -75,6 +76,7 @@ final class AutoRole implements AgentRole {
     private final ClientRole client;
     private final Backend backend;
     private final Backend ownBackend;
+    private final Backend asAgent;
     private final EtcdClient store;
     private final Thread thread = new Thread(this::run, "auto-role");
     private final CountDownLatch stopped = new CountDownLatch(1);
@@ -106,7 +108,8 @@ final class AutoRole implements AgentRole {
         // Above the choice of the member, so that waiting locks and observers continue when it changes.
         this.backend = new ConcurrencyBackend(vertx, new CurrentBackend(client.backend()));
         this.ownBackend = new ConcurrencyBackend(vertx, new CurrentBackend(client.ownBackend()));
-        this.store = new EtcdClient(vertx, backendAs(config.auth().agent()));
+        this.asAgent = OwnUsers.agent(this, config.auth().agent());
+        this.store = new EtcdClient(vertx, asAgent);
         thread.setDaemon(true);
     }
 
@@ -138,7 +141,10 @@ final class AutoRole implements AgentRole {
         @Override
         public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
             VoterRole own = member;
-            if (own != null && (own.isVoter() || context.forwarded() || isOwnStatus(method, request, context))) {
+            if (own != null
+                    && (own.isVoter()
+                            || (context.forwarded() && !checksCaller(method, request))
+                            || isOwnStatus(method, request, context))) {
                 return own.backend().unary(method, request, context);
             }
             if (!context.forwarded()) {
@@ -162,7 +168,11 @@ final class AutoRole implements AgentRole {
                             : failure);
         }
 
-        /** A request with content asks for a check of its caller, for which a member that is catching up lacks the users. */
+        /** A member that is catching up lacks the users. A status request with content asks for a check of its caller. */
+        private static boolean checksCaller(EtcdMethod method, byte[] request) {
+            return method == EtcdMethod.IDENTIFY || (method == EtcdMethod.STATUS && request.length > 0);
+        }
+
         private static boolean isOwnStatus(EtcdMethod method, byte[] request, CallContext context) {
             return method == EtcdMethod.STATUS && request.length == 0 && !context.isInternal();
         }
@@ -288,7 +298,7 @@ final class AutoRole implements AgentRole {
             return;
         }
         List<String> texts = urls.stream().map(HttpUrl::toString).sorted().toList();
-        members = await(MemberQuery.send(backendAs(config.auth().agent())));
+        members = await(MemberQuery.send(asAgent));
         missingVote.reason(members, texts); // notices the old member even if no probe arrives before its removal
         boolean added =
                 members.stream().anyMatch(row -> row.getName().isEmpty() && HttpUrl.same(row.getPeerURLsList(), texts));
@@ -373,7 +383,7 @@ final class AutoRole implements AgentRole {
 
     @Override
     public Supplier<Future<Void>> voteCheck() {
-        return () -> MemberQuery.send(backendAs(config.auth().agent())).transform((list, failure) -> {
+        return () -> MemberQuery.send(asAgent).transform((list, failure) -> {
             String reason = failure == null
                     ? missingVote.reason(
                             list,
@@ -399,6 +409,16 @@ final class AutoRole implements AgentRole {
     @Override
     public Backend ownBackend() {
         return ownBackend;
+    }
+
+    @Override
+    public @Nullable AuthenticatedBackend login() {
+        return client.login();
+    }
+
+    @Override
+    public @Nullable Boolean requiresAuthentication() {
+        return current().requiresAuthentication();
     }
 
     @Override

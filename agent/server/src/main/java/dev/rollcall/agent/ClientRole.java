@@ -25,6 +25,7 @@ final class ClientRole implements AgentRole {
     private final Backend backend;
     private final Backend ownBackend;
     private final MemberDiscovery members;
+    private final @Nullable AuthenticatedBackend login;
 
     ClientRole(Vertx vertx, AgentConfig config) {
         this(
@@ -50,7 +51,10 @@ final class ClientRole implements AgentRole {
         upstream.admitBy(guard);
         this.members = new MemberDiscovery(vertx, upstream, asAgent, guard, isSelf);
         // A member closes a connection whose responses are not read in time, which clients can cause.
-        this.backend = new ConcurrencyBackend(vertx, upstream.fork());
+        Backend ofClients = upstream.fork();
+        this.login = asAgent instanceof AuthenticatedBackend user ? user : null;
+        this.backend =
+                new ConcurrencyBackend(vertx, login == null ? ofClients : new CertificateForwarding(ofClients, login));
         this.ownBackend = new ConcurrencyBackend(vertx, upstream);
     }
 
@@ -62,6 +66,11 @@ final class ClientRole implements AgentRole {
     @Override
     public Backend ownBackend() {
         return ownBackend;
+    }
+
+    @Override
+    public @Nullable AuthenticatedBackend login() {
+        return login;
     }
 
     @Override

@@ -1,5 +1,7 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.access.AccessPolicy;
+import dev.rollcall.agent.access.Gate;
 import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.catalog.Catalog;
@@ -55,6 +57,8 @@ final class Discovery {
     /** Configured addresses that this host has had at any time. */
     private final Set<String> ownAddresses = ConcurrentHashMap.newKeySet();
 
+    private final Backend own;
+    private final Gate gate;
     private final Registry registry;
     private final RegistryCapacity capacity;
     private final Catalog catalog;
@@ -81,15 +85,28 @@ final class Discovery {
         String datacenter = config.discovery().datacenter();
         boolean mayHoldStore = config.identity().role() != ConfiguredRole.CLIENT;
         HeapShares heap = HeapShares.ofThisProcess();
-        Backend own = role.backendAs(config.auth().agent());
-        Backend ofQueries = role.backendAs(config.auth().reader());
-        EtcdClient queries = new EtcdClient(vertx, ofQueries);
+        OwnUsers users = new OwnUsers(role, config.auth());
+        this.own = users.agent();
+        this.gate = new Gate(
+                vertx,
+                new AccessPolicy(
+                        config.auth().anonymous(),
+                        config.auth().readPermission(),
+                        config.tls().userNames()),
+                users.users(),
+                metrics);
         this.capacity =
                 new RegistryCapacity(agentId, role::holdsStore, () -> registry().table());
         KeyValue store = new EtcdKeyValue(new EtcdClient(vertx, capacity.guard(own)), role::dataAgeMs, role::spreadMs);
-        KeyValue lookups =
-                config.auth().reader() == null ? store : new EtcdKeyValue(queries, role::dataAgeMs, role::spreadMs);
+        Backend ofLookups = users.lookups();
+        KeyValue lookups = ofLookups == null
+                ? store
+                : new EtcdKeyValue(new EtcdClient(vertx, ofLookups), role::dataAgeMs, role::spreadMs);
         this.registry = registry(vertx, config, store, lookups);
+        users.users()
+                .authentication()
+                .listen(enabled ->
+                        registry.services().setAgentUser(enabled ? users.users().name() : ""));
         registry.table().withMaxBytes(heap.tableBytes(mayHoldStore));
         if (config.identity().role() != ConfiguredRole.VOTER) {
             registry.table()
@@ -104,16 +121,16 @@ final class Discovery {
                 registry.table(),
                 config.discovery().catalog(),
                 heap.catalogBytes() / Catalog.INSTANCE_BYTES,
-                new VoterClient(vertx, role::upstream, config.tls().members(), heap.forwardedQueries()));
+                new VoterClient(
+                        vertx, role::upstream, config.tls().members(), heap.forwardedQueries(), users::lookupToken));
         this.history = new History(vertx, store, agentId, mayHoldStore, registry.table());
         // Blocking queries and event streams leave an eighth of the connections to other requests.
         long maxWaiting = maxConnections - maxConnections / 8;
         BlockingQueries blockingQueries = new BlockingQueries((int) Math.min(BlockingQueries.MAX, maxWaiting));
         this.consulKeys = new KvRoutes(
                 vertx,
-                role.backend(),
-                AgentRole.as(config.auth().reader(), role.backend()),
-                ofQueries,
+                gate,
+                users.consul(),
                 registry.table(),
                 catalog,
                 agentId,
@@ -123,20 +140,22 @@ final class Discovery {
         DiscoveryRoutes lists = new DiscoveryRoutes(
                 registry,
                 catalog,
-                dns.serve(registry.table(), catalog.names(), datacenter),
+                dns.serve(registry.table(), catalog.names(), datacenter, gate.readableByDns(vertx)),
                 new AgentView(
                         agentId,
                         config.identity().role().name().toLowerCase(Locale.ROOT),
                         role::upstream,
                         role::holdsStore),
-                DiscoveryRoutes.Limits.of(maxWaiting));
-        HistoryRoutes historyRoutes = new HistoryRoutes(history.reader());
+                DiscoveryRoutes.Limits.of(maxWaiting),
+                gate);
+        HistoryRoutes historyRoutes = new HistoryRoutes(history.reader(), gate);
         ConsulRoutes consul = new ConsulRoutes(
                 registry,
                 catalog,
                 new AgentInfo(
                         agentId, datacenter, role::holdsStore, () -> hostAddress, new MemberList(own, probes)::get),
-                blockingQueries);
+                blockingQueries,
+                gate);
         this.routes = List.of(
                 lists::mountOn, historyRoutes::mountOn, consul::mountOn, consulKeys::mountOn, dns.httpRoute()::mountOn);
         LimitMetrics limits = new LimitMetrics(metrics);
@@ -188,7 +207,16 @@ final class Discovery {
 
     /** Returns a backend for the calls of other agents, which refuses registrations that this one could not hold. */
     Backend guard(Backend store) {
-        return capacity.guard(store);
+        return gate.noteFailures(capacity.guard(store));
+    }
+
+    /** Executes the calls of this agent as its user. */
+    Backend ownBackend() {
+        return own;
+    }
+
+    Gate gate() {
+        return gate;
     }
 
     History history() {

@@ -39,12 +39,12 @@ final class OutageWatch {
         return known == null
                 ? role.storeAdvice()
                 : switch (known) {
-                    case USER_EMPTY -> "authentication is enabled: set --agent-user and --agent-password-file";
+                    case USER_EMPTY ->
+                        "authentication is enabled: set --agent-user and --agent-password-file, or for a voter run 'rollcall auth init'";
                     case AUTH_FAILED, INVALID_AUTH_TOKEN ->
                         "check the password in --agent-password-file, or in --read-password-file if that is set";
                     case PERMISSION_DENIED ->
-                        "grant the user of this agent permission to read and write keys from rollcall/ to rollcall0,"
-                                + " and its --read-user, if that is set, permission to read them";
+                        "grant the user of this agent permission to read the keys from rollcall/ to rollcall0, for example with 'rollcall auth grant-service'";
                     default -> role.storeAdvice();
                 };
     }

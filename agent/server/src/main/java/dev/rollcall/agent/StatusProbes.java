@@ -6,14 +6,13 @@ import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.EndpointClient;
-import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.http.StatusProbe;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import org.jspecify.annotations.Nullable;
+import java.util.function.UnaryOperator;
 
 /** Requests the status of members over persistent connections. */
 final class StatusProbes implements StatusProbe {
@@ -26,14 +25,14 @@ final class StatusProbes implements StatusProbe {
 
     private final Vertx vertx;
     private final ClientOptions options;
-    private final AgentConfig.@Nullable Credentials user;
+    private final UnaryOperator<Backend> asAgent;
     private final Map<Endpoint, Client> clients = new ConcurrentHashMap<>();
 
-    /** @param user whose credentials are used if the members require them; null for none */
-    StatusProbes(Vertx vertx, ClientOptions options, AgentConfig.@Nullable Credentials user) {
+    /** @param asAgent adds the credentials of this agent to a connection */
+    StatusProbes(Vertx vertx, ClientOptions options, UnaryOperator<Backend> asAgent) {
         this.vertx = vertx;
         this.options = options;
-        this.user = user;
+        this.asAgent = asAgent;
     }
 
     @Override
@@ -59,6 +58,6 @@ final class StatusProbes implements StatusProbe {
 
     private Client connect(Endpoint endpoint) {
         EndpointClient connection = new EndpointClient(vertx, endpoint, options);
-        return new Client(connection, AgentRole.as(user, connection));
+        return new Client(connection, asAgent.apply(connection));
     }
 }

@@ -181,6 +181,11 @@ final class VoterRole implements AgentRole {
         return self != null && self.started();
     }
 
+    @Override
+    public Boolean requiresAuthentication() {
+        return member.state().auth().state().enabled();
+    }
+
     Member member() {
         return member;
     }

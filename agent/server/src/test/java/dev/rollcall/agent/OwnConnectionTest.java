@@ -53,7 +53,7 @@ class OwnConnectionTest {
     @ValueSource(strings = {"client", "auto"})
     void clientsCannotCutTheConnectionOfTheAgent(String name, @TempDir Path directory) throws ConfigException {
         AgentRole role = role(name, directory);
-        Backend own = role.backendAs(null);
+        Backend own = role.ownBackend();
         byte[] put = PutRequest.newBuilder().setKey(KEY).build().toByteArray();
         server.until(
                 "the agent is connected",

@@ -26,7 +26,7 @@ class StatusProbesTest {
     /** Members whose URLs keep changing must not fail the request to another one. */
     @Test
     void requestsCompleteWhenTheirClientIsReplaced() throws Exception {
-        StatusProbes probes = new StatusProbes(fixture.vertx(), ClientOptions.DEFAULT, null);
+        StatusProbes probes = new StatusProbes(fixture.vertx(), ClientOptions.DEFAULT, connection -> connection);
         Promise<Void> hold = backend.hold(EtcdMethod.STATUS);
         String url = "http://" + ServerFixture.endpoint(fixture.serve(backend));
         Future<byte[]> pending = fixture.on(() -> probes.status(url, 30_000));

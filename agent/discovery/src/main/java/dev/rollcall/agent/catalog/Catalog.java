@@ -1,5 +1,6 @@
 package dev.rollcall.agent.catalog;
 
+import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.agent.catalog.CatalogStatus.State;
 import dev.rollcall.agent.catalog.filter.Expression;
 import dev.rollcall.agent.catalog.filter.Filter;
@@ -151,6 +152,11 @@ public final class Catalog {
                 : table.versionOfAll().map(version -> new Selection(List.of(), version, false, true));
     }
 
+    /** Returns the services that a request may read. The pages of a {@link Selection#paged} result are filtered when they are read. */
+    public Future<Selection> all(RoutingContext context) {
+        return all().compose(all -> all.readable(context));
+    }
+
     /** Whether the table has all services, or is not loaded yet. */
     public boolean isLocal() {
         return !table.ready().succeeded() || table.snapshot().holdsAll();
@@ -163,7 +169,18 @@ public final class Catalog {
             if (isLocal() || (error != null && StoreErrors.isDenied(error))) {
                 handler.handle(context);
             } else {
-                forwarding.handle(context, table.isOutdated(), handler);
+                // A voter would filter by the permissions of this agent.
+                ReadScope.of(context)
+                        .coversAll()
+                        .map(all -> {
+                            if (all) {
+                                forwarding.handle(context, table.isOutdated(), handler);
+                            } else {
+                                handler.handle(context);
+                            }
+                            return all;
+                        })
+                        .onFailure(context::fail);
             }
         };
     }

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.catalog;
 
+import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.agent.http.ClientDisconnect;
 import dev.rollcall.agent.http.PartStream;
 import dev.rollcall.agent.http.body.RejectedException;
@@ -51,12 +52,11 @@ final class Forwarding {
                 .add(HttpHeaders.ACCEPT.toString(), request.headers().getAll(HttpHeaders.ACCEPT));
         long timeoutMs =
                 request.params().contains("index") ? BLOCKING_TIMEOUT_MS : outage ? OUTAGE_TIMEOUT_MS : TIMEOUT_MS;
-        voter.send(
-                        request.method(),
-                        uri(request),
-                        headers,
-                        timeoutMs,
-                        sent -> ClientDisconnect.handle(context.response(), sent::reset))
+        voter.send(request.method(), uri(request), headers, timeoutMs, sent -> {
+                    ClientDisconnect.handle(context.response(), sent::reset);
+                    ReadScope scope = ReadScope.of(context);
+                    scope.recheck(() -> scope.coversAll().expecting(all -> all), sent::reset);
+                })
                 .transform(response -> {
                     if (response.succeeded()) {
                         return relay(context, response.result());
@@ -74,7 +74,7 @@ final class Forwarding {
                 });
     }
 
-    /** Tokens stay here: the voter's lists are open. This agent has checked the datacenter, whose name is its own. */
+    /** The token of the client stays here. This agent has checked the datacenter, whose name is its own. */
     private static String uri(HttpServerRequest request) {
         String query = request.query() == null ? "" : request.query();
         return request.path() + "?"

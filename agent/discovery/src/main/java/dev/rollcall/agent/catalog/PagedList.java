@@ -2,7 +2,6 @@ package dev.rollcall.agent.catalog;
 
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.PartStream;
-import dev.rollcall.registry.table.InstancePages;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
@@ -52,7 +51,7 @@ public record PagedList<T>(
                 });
     }
 
-    public Parts parts(InstancePages pages) {
+    public Parts parts(Scans.Pages pages) {
         return new Encoder<>(this, pages);
     }
 
@@ -66,13 +65,13 @@ public record PagedList<T>(
 
     private static final class Encoder<T> implements Parts {
         private final PagedList<T> list;
-        private final InstancePages pages;
+        private final Scans.Pages pages;
         private Iterator<Buffer> parts = Collections.emptyIterator();
         private @Nullable T last;
         private boolean begun;
         private boolean complete;
 
-        Encoder(PagedList<T> list, InstancePages pages) {
+        Encoder(PagedList<T> list, Scans.Pages pages) {
             this.list = list;
             this.pages = pages;
         }

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.catalog;
 
+import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.InstancePages;
 import dev.rollcall.registry.table.ServiceView;
@@ -42,8 +43,30 @@ public final class Scans {
     }
 
     /** Lets a reader have the pages for a request, until its future completes. */
-    public <T> Future<T> read(RoutingContext context, Function<InstancePages, Future<T>> reader) {
-        return run(context.response()::closed, () -> reader.apply(table.pages(stored -> true)));
+    public <T> Future<T> read(RoutingContext context, Function<Pages, Future<T>> reader) {
+        return run(
+                context.response()::closed,
+                () -> reader.apply(new Pages(table.pages(stored -> true), ReadScope.of(context))));
+    }
+
+    /** The instances that a request may read. */
+    public record Pages(InstancePages all, ReadScope scope) {
+        boolean hasNext() {
+            return all.hasNext();
+        }
+
+        Future<List<ServiceView>> next() {
+            return all.next().compose(page -> scope.filter(page, ServiceView::name));
+        }
+    }
+
+    /** Passes the pages that a request may read to a receiver, which has to {@link #requireRoom} for what it keeps. */
+    public Future<Void> forEach(RoutingContext context, Consumer<List<ServiceView>> receiver) {
+        return read(context, pages -> {
+            Promise<Void> read = Promise.promise();
+            forEach(pages::hasNext, pages::next, receiver, read);
+            return read.future();
+        });
     }
 
     /**
@@ -51,25 +74,30 @@ public final class Scans {
      *
      * @param candidates see {@link EndpointTable#pages}
      */
-    public Future<Void> forEach(Predicate<String> candidates, Consumer<List<ServiceView>> receiver) {
+    Future<Void> forEach(Predicate<String> candidates, Consumer<List<ServiceView>> receiver) {
         return run(() -> false, () -> {
             Promise<Void> read = Promise.promise();
-            forEach(table.pages(candidates), receiver, read);
+            InstancePages pages = table.pages(candidates);
+            forEach(pages::hasNext, pages::next, receiver, read);
             return read.future();
         });
     }
 
-    private static void forEach(InstancePages pages, Consumer<List<ServiceView>> receiver, Promise<Void> read) {
-        if (!pages.hasNext()) {
+    private static void forEach(
+            BooleanSupplier hasNext,
+            Supplier<Future<List<ServiceView>>> next,
+            Consumer<List<ServiceView>> receiver,
+            Promise<Void> read) {
+        if (!hasNext.getAsBoolean()) {
             read.complete();
             return;
         }
-        pages.next()
+        next.get()
                 .map(page -> {
                     receiver.accept(page);
                     return true;
                 })
-                .onComplete(received -> forEach(pages, receiver, read), read::fail);
+                .onComplete(received -> forEach(hasNext, next, receiver, read), read::fail);
     }
 
     /** @throws CatalogException if the result of a scan may not have this size */

@@ -1,8 +1,11 @@
 package dev.rollcall.agent.catalog;
 
+import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.TableSnapshot;
+import io.vertx.core.Future;
+import io.vertx.ext.web.RoutingContext;
 import java.util.List;
 
 /**
@@ -26,6 +29,14 @@ public record Selection(List<ServiceView> services, Lookup.Version version, bool
     /** Returns the index of the last change of any service. */
     public long index() {
         return version.index();
+    }
+
+    /** Returns the part that a request may read; this object if that is all. */
+    @SuppressWarnings("ReferenceEquality") // encoded lists are shared by identity
+    public Future<Selection> readable(RoutingContext context) {
+        return ReadScope.of(context)
+                .filter(services, ServiceView::name)
+                .map(some -> some == services ? this : new Selection(some, version, incomplete, paged));
     }
 
     /** Returns some services of the same version. */

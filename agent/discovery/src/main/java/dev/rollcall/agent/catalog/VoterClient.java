@@ -9,6 +9,7 @@ import io.vertx.core.http.HttpClientAgent;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpClientResponse;
+import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.PoolOptions;
 import io.vertx.core.http.RequestOptions;
@@ -36,6 +37,7 @@ public final class VoterClient {
     private final Supplier<@Nullable String> member;
     private final @Nullable TlsCredentials tls;
     private final int maxRequests;
+    private final Supplier<@Nullable String> token;
     private final Map<Boolean, HttpClientAgent> clients = new HashMap<>();
     /** When a route was found to be missing: at etcd, an earlier release or a port without HTTP. */
     private final Map<Boolean, Long> missing = new ConcurrentHashMap<>();
@@ -45,6 +47,17 @@ public final class VoterClient {
      * @param tls certificates for the members
      */
     public VoterClient(Vertx vertx, Supplier<@Nullable String> member, @Nullable TlsCredentials tls, int maxRequests) {
+        this(vertx, member, tls, maxRequests, () -> null);
+    }
+
+    /** @param token returns that of this agent, for voters whose lookups need read permission */
+    public VoterClient(
+            Vertx vertx,
+            Supplier<@Nullable String> member,
+            @Nullable TlsCredentials tls,
+            int maxRequests,
+            Supplier<@Nullable String> token) {
+        this.token = token;
         this.vertx = vertx;
         this.member = member;
         this.tls = tls;
@@ -78,6 +91,10 @@ public final class VoterClient {
                 .setURI(uri)
                 .setHeaders(headers)
                 .setIdleTimeout(timeoutMs);
+        String own = token.get();
+        if (own != null) {
+            options.putHeader(HttpHeaders.AUTHORIZATION, "Bearer " + own);
+        }
         return client(endpoint.tls()).request(options).compose(request -> {
             long timer = vertx.setPeriodic(FAILOVER_CHECK_MS, id -> {
                 if (!current.equals(member.get())) {
@@ -93,6 +110,10 @@ public final class VoterClient {
                     missing.put(search, System.nanoTime());
                     response.resume();
                     throw new CatalogException(current + " does not answer queries");
+                }
+                if (response.statusCode() == 401 || response.statusCode() == 403) {
+                    response.resume();
+                    throw new CatalogException(current + " refuses the user of this agent");
                 }
                 return response;
             });

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.consul;
 
+import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.client.EtcdClient;
@@ -45,7 +46,7 @@ public final class AgentSessions {
 
     private final Vertx vertx;
     private final ContextLoop loop;
-    private final EtcdClient client;
+    private final SessionUsers users;
     private final Lookup lookup;
     private final Catalog catalog;
     private final String node;
@@ -56,11 +57,14 @@ public final class AgentSessions {
     /** Whether the sessions of the time before the restart are known or being read. */
     private final AtomicBoolean loading = new AtomicBoolean();
 
-    /** @param node name of this agent */
-    public AgentSessions(Vertx vertx, EtcdClient client, Lookup lookup, Catalog catalog, String node) {
+    /**
+     * @param own the users of this agent
+     * @param node name of this agent
+     */
+    public AgentSessions(Vertx vertx, List<EtcdClient> own, Lookup lookup, Catalog catalog, String node) {
         this.vertx = vertx;
         this.loop = new ContextLoop(vertx.getOrCreateContext());
-        this.client = client;
+        this.users = new SessionUsers(vertx, own);
         this.lookup = lookup;
         this.catalog = catalog;
         this.node = node;
@@ -105,42 +109,42 @@ public final class AgentSessions {
                 : catalog.withInstancesOf(session.node()).map(services -> SessionChecks.of(session, services));
     }
 
-    /** Fails if the user of this agent may not renew or end a session that another user has created. */
+    /** Fails if no user of this agent may renew or end a session, whose creator has a token that will expire. */
     Future<Void> requireRenewable(Session session) {
-        return Sessions.renew(client, session)
+        return SessionUsers.asAny(users.own(), client -> Sessions.renew(client, session))
                 .<Void>mapEmpty()
                 .recover(cause -> Future.failedFuture(
-                        EtcdError.PERMISSION_DENIED.matches(cause)
-                                        || EtcdError.USER_EMPTY.matches(cause)
-                                        || EtcdError.AUTH_FAILED.matches(cause)
+                        SessionUsers.isDenied(cause)
                                 ? new RefusedOperation(
                                         RefusedOperation.Kind.DENIED,
                                         "Permission denied: this agent cannot renew or end the session ("
                                                 + cause.getMessage()
-                                                + "): add a TTL and leave out checks of services, or permit its --read-user to write consul/")
+                                                + "): add a TTL and leave out checks of services, use a token of 'rollcall token create', or permit its --agent-user to write consul/")
                                 : cause));
     }
 
-    /** Adds a new session, if it needs this agent. */
-    void add(Session session) {
-        track(session, 0);
+    /** Adds a new session, if it needs this agent. The credentials of its creator stay in memory only. */
+    void add(Session session, @Nullable Backend creator) {
+        track(session, 0, creator);
     }
 
     /** Adds a session that another agent or an earlier run has created, if it needs this agent and the limit allows it. */
     public void adopt(Session session) {
         if (units.get() + units(session) <= MAX_SESSIONS) {
-            track(session, GRACE_REVIEWS);
+            track(session, GRACE_REVIEWS, null);
         }
     }
 
-    private void track(Session session, int graceReviews) {
+    private void track(Session session, int graceReviews, @Nullable Backend creator) {
         if (!isNeededBy(session)) {
             return;
         }
-        Tracked tracked = new Tracked(session, graceReviews);
+        Tracked tracked = new Tracked(session, graceReviews, creator);
         if (sessions.putIfAbsent(session.id(), tracked) == null) {
             units.addAndGet(units(session));
             tracked.start();
+        } else {
+            users.release(creator);
         }
     }
 
@@ -149,6 +153,7 @@ public final class AgentSessions {
         if (tracked != null) {
             units.addAndGet(-units(tracked.session));
             tracked.close();
+            users.release(tracked.creator);
         }
     }
 
@@ -158,12 +163,15 @@ public final class AgentSessions {
         boolean poll = count % REVIEWS_PER_POLL == 0;
         sessions.values().forEach(tracked -> tracked.review(poll));
         if ((poll || count < GRACE_REVIEWS) && loading.compareAndSet(false, true)) {
-            new RangePages(client, KeyRange.prefix(StoreKeys.SESSIONS), false, false)
-                    .forEach(page -> page.stream()
-                            .map(Session::decode)
-                            .filter(session -> session != null && session.isOf(node))
-                            .forEach(this::adopt))
-                    .onFailure(cause -> loading.set(false))
+            SessionUsers.asAny(
+                            users.own(),
+                            client -> new RangePages(client, KeyRange.prefix(StoreKeys.SESSIONS), false, false)
+                                    .forEach(page -> page.stream()
+                                            .map(Session::decode)
+                                            .filter(session -> session != null && session.isOf(node))
+                                            .forEach(this::adopt)))
+                    // Most agents lack the permission for good, and each attempt would count as a refusal.
+                    .onFailure(cause -> loading.set(EtcdError.PERMISSION_DENIED.matches(cause)))
                     .onFailure(
                             cause -> LOG.debug("Consul sessions: cannot read the sessions of this agent yet", cause));
         }
@@ -183,7 +191,13 @@ public final class AgentSessions {
         private boolean failed;
         private boolean closed;
 
-        Tracked(Session session, int graceReviews) {
+        private final @Nullable Backend creator;
+        private final List<EtcdClient> clients;
+        private final AtomicBoolean warned = new AtomicBoolean();
+
+        Tracked(Session session, int graceReviews, @Nullable Backend creator) {
+            this.creator = creator;
+            this.clients = users.acquire(creator);
             this.session = session;
             this.graceReviews = graceReviews;
         }
@@ -193,7 +207,8 @@ public final class AgentSessions {
                 LeaseKeeper created = new LeaseKeeper(
                         loop,
                         Sessions.AGENT_TTL_SECONDS,
-                        () -> Sessions.renew(client, session)
+                        () -> SessionUsers.asAny(clients, client -> Sessions.renew(client, session))
+                                .onFailure(this::warnIfDenied)
                                 .map(alive -> alive ? Sessions.AGENT_TTL_SECONDS : 0L)
                                 .toCompletionStage(),
                         () -> remove(session.id()));
@@ -201,6 +216,16 @@ public final class AgentSessions {
                 loop.run(created::renewNow);
             }
             observe();
+        }
+
+        private void warnIfDenied(Throwable cause) {
+            if (SessionUsers.isDenied(cause) && warned.compareAndSet(false, true)) {
+                LOG.warn(
+                        "Consul sessions: cannot renew session {}, which ends with its locks within {} s ({}): permit --agent-user to write consul/",
+                        Json.encode(session.id()),
+                        Sessions.AGENT_TTL_SECONDS,
+                        cause.getMessage());
+            }
         }
 
         /** Subscribes to the checks, as soon as they are registered. */
@@ -253,7 +278,8 @@ public final class AgentSessions {
         }
 
         private Future<Void> end() {
-            return new SessionEnd(client, session).run().onSuccess(ended -> remove(session.id()));
+            return SessionUsers.asAny(clients, client -> new SessionEnd(client, session).run())
+                    .onSuccess(ended -> remove(session.id()));
         }
 
         synchronized void review(boolean poll) {
@@ -274,7 +300,10 @@ public final class AgentSessions {
         private Future<Boolean> exists() {
             LeaseTimeToLiveRequest request =
                     LeaseTimeToLiveRequest.newBuilder().setID(session.lease()).build();
-            return client.call(EtcdMethod.LEASE_TIME_TO_LIVE, request, LeaseTimeToLiveResponse.parser())
+            return SessionUsers.asAny(
+                            clients,
+                            client -> client.call(
+                                    EtcdMethod.LEASE_TIME_TO_LIVE, request, LeaseTimeToLiveResponse.parser()))
                     .map(lease -> lease.getTTL() >= 0);
         }
 

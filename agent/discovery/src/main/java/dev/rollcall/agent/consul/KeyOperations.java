@@ -14,6 +14,7 @@ import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.api.TxnResponse;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 
 /**
  * Reads and writes single Consul keys. Each write reads the state of its key and then changes it in one transaction, on
@@ -31,8 +32,12 @@ public final class KeyOperations {
 
     private final EtcdClient client;
 
-    public KeyOperations(EtcdClient client) {
+    private final BooleanSupplier authentication;
+
+    /** @param authentication whether the store checks permissions */
+    public KeyOperations(EtcdClient client, BooleanSupplier authentication) {
         this.client = client;
+        this.authentication = authentication;
     }
 
     /** @param stale whether the data of any member will do */
@@ -51,7 +56,7 @@ public final class KeyOperations {
             KeyWrite.Plan plan = write.plan(state);
             TxnRequest txn = plan.txn();
             if (txn == null) {
-                return Future.succeededFuture(plan.result());
+                return requirePermission(write.key()).map(plan.result());
             }
             return txn(txn).map(TxnResponse::getSucceeded)
                     .recover(KeyOperations::lostLease)
@@ -62,6 +67,15 @@ public final class KeyOperations {
                         return attempt < MAX_ATTEMPTS ? write(write, attempt + 1) : Future.failedFuture(contended());
                     });
         });
+    }
+
+    /** A write that changes nothing needs the permission too. The store checks the branch that does not run. */
+    private Future<?> requirePermission(ByteString key) {
+        return authentication.getAsBoolean()
+                ? txn(TxnRequest.newBuilder()
+                        .addFailure(KeyWrite.delete(StoreKeys.value(key)))
+                        .build())
+                : Future.succeededFuture();
     }
 
     /** The session ended after the state was read: its record and its locks are gone, so that the next attempt sees it. */

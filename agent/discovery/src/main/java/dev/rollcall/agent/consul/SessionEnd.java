@@ -32,8 +32,23 @@ record SessionEnd(EtcdClient client, Session session) {
         return marked.otherwiseEmpty()
                 .compose(done -> revoke(session.lease()))
                 .compose(revoked -> delayLocks(delayLease, StoreKeys.LOCK_DELAYS)
-                        .compose(done -> revoke(delayLease))
+                        .compose(done -> revokeMarkers(delayLease))
                         .otherwiseEmpty());
+    }
+
+    /** Any writer of sessions can name any lease in a record, for example one of instances that the user of this agent may delete. */
+    private Future<Void> revokeMarkers(long lease) {
+        return keys(lease)
+                .compose(keys -> keys.stream().allMatch(key -> key.startsWith(StoreKeys.LOCK_DELAYS))
+                        ? revoke(lease)
+                        : Future.succeededFuture());
+    }
+
+    private Future<List<ByteString>> keys(long lease) {
+        LeaseTimeToLiveRequest request =
+                LeaseTimeToLiveRequest.newBuilder().setID(lease).setKeys(true).build();
+        return client.call(EtcdMethod.LEASE_TIME_TO_LIVE, request, LeaseTimeToLiveResponse.parser())
+                .map(LeaseTimeToLiveResponse::getKeysList);
     }
 
     private Future<Void> revoke(long lease) {
@@ -54,19 +69,16 @@ record SessionEnd(EtcdClient client, Session session) {
         if (session.lockDelayNanos() == 0) {
             return Future.succeededFuture();
         }
-        LeaseTimeToLiveRequest request =
-                LeaseTimeToLiveRequest.newBuilder().setID(holder).setKeys(true).build();
-        return client.call(EtcdMethod.LEASE_TIME_TO_LIVE, request, LeaseTimeToLiveResponse.parser())
-                .compose(lease -> {
-                    List<ByteString> locked = lease.getKeysList().stream()
-                            .filter(key -> key.startsWith(prefix))
-                            .map(key -> StoreKeys.strip(prefix, key))
-                            .toList();
-                    return locked.isEmpty()
-                            ? Future.succeededFuture()
-                            : client.grant(Sessions.seconds(Duration.ofNanos(session.lockDelayNanos())))
-                                    .compose(granted -> mark(prefix, locked, granted.getID()));
-                });
+        return keys(holder).compose(keys -> {
+            List<ByteString> locked = keys.stream()
+                    .filter(key -> key.startsWith(prefix))
+                    .map(key -> StoreKeys.strip(prefix, key))
+                    .toList();
+            return locked.isEmpty()
+                    ? Future.succeededFuture()
+                    : client.grant(Sessions.seconds(Duration.ofNanos(session.lockDelayNanos())))
+                            .compose(granted -> mark(prefix, locked, granted.getID()));
+        });
     }
 
     private Future<Void> mark(ByteString prefix, List<ByteString> locked, long lease) {

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.consul;
 
+import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.storage.api.KeyValue;
@@ -34,15 +35,23 @@ public final class Sessions {
     private final EtcdClient client;
     private final String node;
     private final AgentSessions bound;
-    private final boolean hasToken;
+    private final @Nullable Creator creator;
+
+    /**
+     * The credentials of a request.
+     *
+     * @param backend is equal for equal credentials
+     * @param durable whether they last until they are revoked: a certificate or a long-lived token
+     */
+    public record Creator(Backend backend, boolean durable) {}
 
     /**
      * @param node name of this agent
      * @param bound renews the sessions that live as long as this agent, and observes health checks
-     * @param hasToken whether {@code client} belongs to one request, with the token of that request
+     * @param creator null unless {@code client} belongs to one request, with the credentials of that request
      */
-    public Sessions(EtcdClient client, String node, AgentSessions bound, boolean hasToken) {
-        this.hasToken = hasToken;
+    public Sessions(EtcdClient client, String node, AgentSessions bound, @Nullable Creator creator) {
+        this.creator = creator;
         this.client = client;
         this.node = node;
         this.bound = bound;
@@ -89,11 +98,11 @@ public final class Sessions {
                 .setLease(session.lease())
                 .build();
         return client.call(EtcdMethod.PUT, put, PutResponse.parser())
-                .compose(stored -> hasToken && bound.isNeededBy(session)
+                .compose(stored -> creator != null && !creator.durable() && bound.isNeededBy(session)
                         ? bound.requireRenewable(session)
                         : Future.succeededFuture())
                 .map(renewable -> {
-                    bound.add(session);
+                    bound.add(session, creator == null ? null : creator.backend());
                     return session.id();
                 });
     }
@@ -124,7 +133,7 @@ public final class Sessions {
             bound.adopt(session);
             return renew(client, session).map(alive -> alive ? session : null);
         });
-        return hasToken ? renewed.onComplete(done -> client.close()) : renewed; // renewals leave a stream open
+        return creator != null ? renewed.onComplete(done -> client.close()) : renewed; // renewals leave a stream open
     }
 
     /** Renews both leases, the one of the lock-delay first, so that it expires last. Returns whether the session exists. */

@@ -30,6 +30,7 @@ import java.net.SocketException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -100,9 +101,21 @@ public final class DnsServer {
      * @param datacenter queries for another one are answered too, with a warning
      */
     public DnsResolver serve(Lookup lookup, DnsCatalog catalog, String datacenter) {
+        return serve(lookup, catalog, datacenter, null);
+    }
+
+    /**
+     * @param readable the services that the listeners show; null for all
+     * @return the resolver of all services
+     */
+    public DnsResolver serve(
+            Lookup lookup,
+            DnsCatalog catalog,
+            String datacenter,
+            @Nullable Function<String, Future<Boolean>> readable) {
         zone.setDatacenterListener(new OtherDatacenters(datacenter));
         DnsResolver resolver = new DnsResolver(zone, lookup, catalog, config.ttlSeconds());
-        service.serve(resolver);
+        service.serve(readable == null ? resolver : resolver.restrictedTo(readable));
         return resolver;
     }
 

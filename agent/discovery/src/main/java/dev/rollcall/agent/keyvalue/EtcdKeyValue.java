@@ -187,7 +187,8 @@ public final class EtcdKeyValue implements KeyValue {
         if (cause instanceof EtcdException error) {
             // A store that is busy has the same code as one that is full.
             int code = EtcdError.TOO_MANY_REQUESTS.matches(error) ? GrpcStatus.UNAVAILABLE : error.code();
-            return new KeyValueException(code, error.text(), error);
+            boolean noUser = EtcdError.USER_EMPTY.matches(error) || EtcdError.AUTH_FAILED.matches(error);
+            return new KeyValueException(noUser ? GrpcStatus.PERMISSION_DENIED : code, error.text(), error);
         }
         if (cause instanceof InvalidProtocolBufferException) {
             String text = "invalid response: " + cause.getMessage();

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.config;
 
+import dev.rollcall.agent.access.AccessPolicy;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.base.WatchedFile;
 import dev.rollcall.agent.dns.DnsConfig;
@@ -202,12 +203,16 @@ public record AgentConfig(
      *
      * @param clients how the clients of a member log in
      * @param agent user that registers the services of this agent; null for none
-     * @param reader user that serves queries over HTTP and DNS; null for none
+     * @param reader user of DNS and of Consul's keys without a token; null for none
+     * @param anonymous where callers without credentials act as {@code agent}
+     * @param readPermission whether lookups need read permission
      */
     public record Auth(
             MemberConfig.Auth clients,
             @Nullable Credentials agent,
-            @Nullable Credentials reader) {}
+            @Nullable Credentials reader,
+            AccessPolicy.Hosts anonymous,
+            boolean readPermission) {}
 
     /**
      * Name and password of a user. Its text does not contain the password.

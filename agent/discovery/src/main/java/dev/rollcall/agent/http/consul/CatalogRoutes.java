@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.consul;
 
+import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.catalog.PagedList;
 import dev.rollcall.agent.catalog.Selection;
@@ -57,14 +58,16 @@ final class CatalogRoutes {
     private final TableQueries queries;
     private final AgentInfo agent;
     private final ServiceTags serviceTags = new ServiceTags();
-    private final Topic<Selection> everything;
 
     CatalogRoutes(Lookup lookup, Catalog catalog, TableQueries queries, AgentInfo agent) {
         this.lookup = lookup;
         this.catalog = catalog;
         this.queries = queries;
         this.agent = agent;
-        this.everything = Topic.all(catalog, Selection::index);
+    }
+
+    private Topic<Selection> everything(RoutingContext context) {
+        return Topic.all(context, catalog, Selection::index);
     }
 
     void datacenters(RoutingContext context) {
@@ -83,11 +86,14 @@ final class CatalogRoutes {
     void services(RoutingContext context) {
         Predicate<ServiceEntry> nodeMeta = nodeMeta(context);
         TableQueries.checkFilter(context, CATALOG);
-        // A filter can test any field of an instance.
-        boolean filtered = TableQueries.hasFilter(context) || hasNodeMeta(context);
+        // A filter can test any field of an instance, and the shared tags are those of all services.
+        boolean filtered = TableQueries.hasFilter(context)
+                || hasNodeMeta(context)
+                || !ReadScope.of(context).isOpen();
         Topic<Selection> topic = filtered
-                ? everything
+                ? everything(context)
                 : Topic.all(
+                        context,
                         catalog,
                         all -> all.paged() ? all.index() : serviceTags.of(all).index());
         queries.await(context, topic, all -> {
@@ -170,19 +176,19 @@ final class CatalogRoutes {
     }
 
     private Topic<Lookup.Found> serviceTopic(RoutingContext context) {
-        return Topic.service(lookup, DerivedLabel.of(context.pathParam("name")));
+        return Topic.service(context, lookup, DerivedLabel.of(context.pathParam("name")));
     }
 
     void nodes(RoutingContext context) {
         boolean none = hasNodeMeta(context);
         queries.listAll(
                 context,
-                everything,
+                everything(context),
                 NODES,
                 all -> none ? Stream.empty() : nodesByName(all).values().stream(),
                 all -> TableQueries.read(
                         context,
-                        none ? Future.succeededFuture(List.<Node>of()) : nodes(all),
+                        none ? Future.succeededFuture(List.<Node>of()) : nodes(context, all),
                         nodes -> queries.select(
                                 context,
                                 NODES,
@@ -222,8 +228,8 @@ final class CatalogRoutes {
         TableQueries.checkFilter(context, SERVICES);
         queries.await(
                 context,
-                everything,
-                all -> TableQueries.read(context, withNode(all, name), some -> {
+                everything(context),
+                all -> TableQueries.read(context, withNode(context, all, name), some -> {
                     Node node = find(some, name);
                     if (node == null) {
                         ConsulResponse.jsonHead(context).end(Bodies.of(context, unknown));
@@ -241,7 +247,7 @@ final class CatalogRoutes {
     }
 
     /** Returns services in memory among whose instances are all those of a node. */
-    private Future<Selection> withNode(Selection all, String name) {
+    private Future<Selection> withNode(RoutingContext context, Selection all, String name) {
         if (!all.paged()) {
             return Future.succeededFuture(all);
         }
@@ -249,7 +255,7 @@ final class CatalogRoutes {
         AtomicLong bytes = new AtomicLong();
         return catalog.scans()
                 .forEach(
-                        stored -> true,
+                        context,
                         page -> entriesOf(all.with(page), name)
                                 .map(ServiceEntry::instance)
                                 .forEach(instance -> {
@@ -286,7 +292,7 @@ final class CatalogRoutes {
         String name = context.pathParam("name");
         queries.listAll(
                 context,
-                everything,
+                everything(context),
                 CHECKS,
                 snapshot -> entriesOf(snapshot, name).flatMap(entry -> entry.checks().stream()));
     }
@@ -299,7 +305,7 @@ final class CatalogRoutes {
         Predicate<ServiceEntry> selected = nodeMeta(context);
         queries.listAll(
                 context,
-                everything,
+                everything(context),
                 CHECKS,
                 snapshot -> entries(snapshot)
                         .filter(selected)
@@ -308,20 +314,20 @@ final class CatalogRoutes {
     }
 
     /** Returns the agents with services, and this agent; only the latter before the first list. */
-    Future<Collection<Node>> nodes() {
-        return catalog.all()
+    Future<Collection<Node>> allNodes(RoutingContext context) {
+        return catalog.all(context)
                 .transform(all -> all.succeeded()
-                        ? nodes(all.result())
+                        ? nodes(context, all.result())
                         : Future.succeededFuture(withThisAgent(new TreeMap<>()).values()));
     }
 
-    private Future<Collection<Node>> nodes(Selection all) {
+    private Future<Collection<Node>> nodes(RoutingContext context, Selection all) {
         if (!all.paged()) {
             return Future.succeededFuture(nodesByName(all).values());
         }
         SortedMap<String, Node> nodes = new TreeMap<>();
         return catalog.scans()
-                .forEach(stored -> true, page -> {
+                .forEach(context, page -> {
                     addNodes(all.with(page), nodes);
                     catalog.scans().requireRoom((long) nodes.size() * NODE_BYTES);
                 })

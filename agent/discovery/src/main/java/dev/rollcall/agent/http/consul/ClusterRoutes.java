@@ -71,7 +71,7 @@ final class ClusterRoutes {
                 Boolean.TRUE.equals(Booleans.parse(context.request().getParam("wan", "")));
         members(
                 context,
-                members -> TableQueries.read(context, catalog.nodes(), nodes -> {
+                members -> TableQueries.read(context, catalog.allNodes(context), nodes -> {
                     List<JsonObject> all = new ArrayList<>();
                     TreeSet<String> listed = new TreeSet<>();
                     for (JsonObject member : members) {

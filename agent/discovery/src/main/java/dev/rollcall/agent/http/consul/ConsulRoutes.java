@@ -1,11 +1,13 @@
 package dev.rollcall.agent.http.consul;
 
+import dev.rollcall.agent.access.Gate;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.http.AllowedMethods;
 import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
+import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.common.BlockingQueries;
 import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.common.ConsulErrors;
@@ -17,7 +19,10 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /**
  * Routes of Consul's HTTP API for service discovery, so that clients of Consul work without changes. One object can serve
@@ -73,17 +78,20 @@ public final class ConsulRoutes {
     private final BodyReader bodies =
             new BodyReader(new BodyMemory(Runtime.getRuntime().maxMemory() / 32), MAX_BODY_BYTES);
     private final ListResponses lists;
+    private final Gate gate;
     private final CatalogRoutes catalog;
     private final ClusterRoutes cluster;
     private final ServiceRoutes services;
     private final RegistrationRoutes registration;
 
-    public ConsulRoutes(Registry registry, Catalog catalog, AgentInfo agent, BlockingQueries blockingQueries) {
+    public ConsulRoutes(
+            Registry registry, Catalog catalog, AgentInfo agent, BlockingQueries blockingQueries, Gate gate) {
+        this.gate = gate;
         this.lists = new ListResponses(MAX_LISTS);
         TableQueries queries = new TableQueries(registry.table(), catalog, agent.datacenter(), lists, blockingQueries);
         this.catalog = new CatalogRoutes(registry.table(), catalog, queries, agent);
         this.cluster = new ClusterRoutes(agent, this.catalog, queries);
-        this.services = new ServiceRoutes(registry.services(), queries, agent);
+        this.services = new ServiceRoutes(registry.services(), queries, agent, gate);
         this.registration = new RegistrationRoutes(registry, agent.name());
     }
 
@@ -94,11 +102,11 @@ public final class ConsulRoutes {
 
     /** Mounts all routes. */
     public void mountOn(Router router) {
-        get(router, "/v1/status/leader", cluster::leader);
-        get(router, "/v1/status/peers", cluster::peers);
-        get(router, "/v1/agent/self", cluster::self);
+        open(router, "/v1/status/leader", cluster::leader);
+        open(router, "/v1/status/peers", cluster::peers);
+        open(router, "/v1/agent/self", cluster::self);
         get(router, "/v1/agent/members", catalog.ofAll(cluster::members));
-        get(router, "/v1/catalog/datacenters", catalog::datacenters);
+        open(router, "/v1/catalog/datacenters", catalog::datacenters);
         get(router, "/v1/catalog/services", catalog.ofAll(catalog::services));
         get(router, "/v1/catalog/service/:name", catalog::service);
         get(router, "/v1/catalog/nodes", catalog.ofAll(catalog::nodes));
@@ -138,28 +146,55 @@ public final class ConsulRoutes {
                 .method(HttpMethod.PUT)
                 .failureHandler(context -> ConsulErrors.send(context, MAX_BODY_BYTES))
                 .handler(new CrossOriginFilter(ConsulResponse::error))
-                .handler(CommonParameters::check)
+                .handler(gate::identifyWriter)
+                .handler(context -> checkParameters(context, path))
                 .handler(JsonBody.reader(bodies))
                 .handler(handler);
         route(router, path).handler(AllowedMethods.refuse("OPTIONS,PUT", ConsulResponse::error));
     }
 
-    private static void get(Router router, String path, Handler<RoutingContext> handler) {
-        route(router, path)
-                .method(HttpMethod.GET)
-                .method(HttpMethod.HEAD)
-                .failureHandler(context -> ConsulErrors.send(context, MAX_BODY_BYTES))
-                .handler(CommonParameters::check)
+    private void get(Router router, String path, Handler<RoutingContext> handler) {
+        get(router, path, gate::guardLookups, handler);
+    }
+
+    /** Mounts a route that shows nothing of services. */
+    private static void open(Router router, String path, Handler<RoutingContext> handler) {
+        get(router, path, UnaryOperator.identity(), handler);
+    }
+
+    private static void get(Router router, String path, UnaryOperator<Route> guard, Handler<RoutingContext> handler) {
+        guard.apply(route(router, path)
+                        .method(HttpMethod.GET)
+                        .method(HttpMethod.HEAD)
+                        .failureHandler(context -> ConsulErrors.send(context, MAX_BODY_BYTES)))
+                .handler(context -> checkParameters(context, path))
                 .handler(handler);
         route(router, path).handler(AllowedMethods.refuse("OPTIONS,GET", ConsulResponse::error));
     }
 
-    /** Creates a route. A parameter at the end of the path can contain slashes, which Consul's Go client does not escape. */
+    /**
+     * Creates a route. A parameter at the end of the path can contain slashes, which Consul's Go client does not escape. It is a
+     * wildcard, because each request would create a matcher for each regular expression before its route.
+     */
     private static Route route(Router router, String path) {
         int parameter = path.indexOf(':');
-        return parameter < 0
-                ? router.route(path)
-                : router.routeWithRegex(path.substring(0, parameter) + "(?<" + path.substring(parameter + 1) + ">.*)");
+        return router.route(parameter < 0 ? path : path.substring(0, parameter) + "*");
+    }
+
+    /** Gives the wildcard its name, and checks the common parameters. */
+    private static void checkParameters(RoutingContext context, String path) {
+        int parameter = path.indexOf(':');
+        if (parameter >= 0) {
+            String given = context.normalizedPath();
+            if (given.length() < parameter) {
+                throw new RejectedException(404, "unknown path " + given);
+            }
+            context.pathParams()
+                    .put(
+                            path.substring(parameter + 1),
+                            URLDecoder.decode(given.substring(parameter).replace("+", "%2B"), StandardCharsets.UTF_8));
+        }
+        CommonParameters.check(context);
     }
 
     private static void refuse(RoutingContext context, String path) {

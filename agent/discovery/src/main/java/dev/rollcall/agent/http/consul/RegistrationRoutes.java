@@ -1,5 +1,7 @@
 package dev.rollcall.agent.http.consul;
 
+import dev.rollcall.agent.access.LocalViews;
+import dev.rollcall.agent.access.Permit;
 import dev.rollcall.agent.http.Parameters;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.registry.Registry;
@@ -56,19 +58,41 @@ final class RegistrationRoutes {
         boolean replace = Parameters.flag(context, "replace-existing-checks");
         String label = Objects.requireNonNull(definition.id());
         String name = definition.name();
-        Future<Void> registered = byLabel.apply(label).compose(same -> {
-            same.forEach(RegistrationRoutes::requireNotConfigured);
-            boolean isNew =
-                    same.stream().noneMatch(other -> other.instance().service().equals(name));
-            return services.register(definition, !replace)
-                    .compose(ignored -> deregisterOthers(name, label))
-                    .compose(ignored -> table.awaitAccepted(name, label))
-                    .recover(cause -> isNew && cause instanceof RegistrationRefusedException
-                            ? withinTime(services.deregister(name, label))
-                                    .transform(undone -> Future.failedFuture(cause))
-                            : Future.failedFuture(cause));
-        });
-        respond(context, registered);
+        Permit permit = Permit.of(context);
+        respond(
+                context,
+                permit.register(
+                        name,
+                        () -> byLabel.apply(label)
+                                .compose(same ->
+                                        // The registration replaces those with the same id.
+                                        permit.require(same.stream()
+                                                        .map(LocalViews::name)
+                                                        .toList())
+                                                .compose(owner -> register(permit, definition, !replace, same)))));
+    }
+
+    /** @param same the services with the id of the definition */
+    private Future<Void> register(
+            Permit permit, ServiceDefinition definition, boolean keepChecks, List<LocalService> same) {
+        same.forEach(RegistrationRoutes::requireNotConfigured);
+        String name = definition.name();
+        String label = Objects.requireNonNull(definition.id());
+        boolean isNew =
+                same.stream().noneMatch(other -> other.instance().service().equals(name));
+        LocalServices requested = services.as(permit.user());
+        return requested
+                .register(definition, keepChecks)
+                .compose(ignored -> table.awaitAccepted(name, label))
+                .recover(cause -> isNew && cause instanceof RegistrationRefusedException
+                        ? withinTime(requested.deregister(name, label)).transform(undone -> Future.failedFuture(cause))
+                        : Future.failedFuture(cause))
+                .compose(accepted -> deregisterOthers(permit, name, label));
+    }
+
+    /** Returns the services for the changes of a request. */
+    private LocalServices services(RoutingContext context) {
+        return services.as(Permit.of(context).user());
     }
 
     private static void requireNotConfigured(LocalService service) {
@@ -80,14 +104,16 @@ final class RegistrationRoutes {
     }
 
     /** Deregisters the service that had the same id before: an id is unique on an agent, and not only in a service. */
-    private Future<Void> deregisterOthers(String name, String label) {
+    private Future<Void> deregisterOthers(Permit permit, String name, String label) {
         return byLabel.apply(label)
+                .compose(same -> permit.requireAny(same, LocalViews::name))
                 .compose(same -> Future.join(same.stream()
                                 .filter(other -> !other.configured())
                                 .map(LocalService::instance)
                                 .filter(other -> !(other.service().equals(name)
                                         && other.id().equals(label)))
-                                .map(other -> withinTime(services.deregister(other.service(), other.id())))
+                                .map(other ->
+                                        withinTime(services.as(permit.user()).deregister(other.service(), other.id())))
                                 .toList())
                         .mapEmpty());
     }
@@ -96,27 +122,49 @@ final class RegistrationRoutes {
         withService(
                 context,
                 context.pathParam("id"),
-                service -> withinTime(services.deregister(service.service(), service.id())));
+                service -> withinTime(services(context).deregister(service.service(), service.id())));
     }
 
     void maintenance(RoutingContext context) {
         withService(
                 context,
                 context.pathParam("id"),
-                service -> services.setMaintenance(
-                        service.service(), service.id(), required(context, "enable"), reason(context)));
+                service -> services(context)
+                        .setMaintenance(service.service(), service.id(), required(context, "enable"), reason(context)));
     }
 
     /** Maintenance mode of this agent, which applies to all its services. */
     void agentMaintenance(RoutingContext context) {
         boolean enable = required(context, "enable");
-        Future<?> shown = services.setAgentMaintenance(enable, reason(context))
+        Future<?> shown = Permit.of(context)
+                .ownsAgent()
+                .compose(owner -> owner
+                        ? services(context).setAgentMaintenance(enable, reason(context))
+                        : maintainEach(context, enable))
                 .compose(ignored -> services.list())
                 .compose(all -> Future.join(all.stream()
                         .map(LocalService::instance)
                         .map(service -> table.await(service.service(), service.id()))
                         .toList()));
         respond(context, shown);
+    }
+
+    /** The mode of the agent would also apply to services that other teams register later. */
+    private Future<Void> maintainEach(RoutingContext context, boolean enable) {
+        Permit permit = Permit.of(context);
+        return services.isAgentInMaintenance()
+                .compose(agentMode -> services.list().compose(all -> {
+                    if (all.isEmpty() || (agentMode && !enable)) {
+                        throw permit.notOwnerOfAgent();
+                    }
+                    return permit.require(all.stream().map(LocalViews::name).toList())
+                            .compose(owner -> Future.join(all.stream()
+                                    .map(LocalService::instance)
+                                    .map(each -> services(context)
+                                            .setMaintenance(each.service(), each.id(), enable, reason(context)))
+                                    .toList()))
+                            .mapEmpty();
+                }));
     }
 
     void registerCheck(RoutingContext context) {
@@ -130,12 +178,14 @@ final class RegistrationRoutes {
                     "Missing ServiceID: checks of the node itself are not supported, only checks of a service");
         }
         CheckDefinition check = CheckBody.parse(body, body.text("Name"), "");
-        withService(context, serviceId, service -> services.addCheck(service.service(), service.id(), check));
+        withService(context, serviceId, service -> services(context).addCheck(service.service(), service.id(), check));
     }
 
     void deregisterCheck(RoutingContext context) {
         String id = context.pathParam("id");
-        respond(context, withCheck(id, service -> services.removeCheck(service.service(), service.id(), id)));
+        respond(
+                context,
+                withCheck(context, id, service -> services(context).removeCheck(service.service(), service.id(), id)));
     }
 
     /** Sets the status of a TTL check, with the parameter {@code note} as its output. */
@@ -160,11 +210,19 @@ final class RegistrationRoutes {
         String id = context.pathParam("id");
         respond(
                 context,
-                withCheck(id, service -> services.report(service.service(), service.id(), id, status, output)));
+                withCheck(
+                        context, id, service -> services.report(service.service(), service.id(), id, status, output)));
     }
 
     private void withService(RoutingContext context, String id, Function<Instance, Future<Void>> change) {
-        respond(context, change(service(id), change));
+        respond(
+                context,
+                change(
+                        service(id)
+                                .compose(service -> Permit.of(context)
+                                        .require(List.of(service.service()))
+                                        .map(service)),
+                        change));
     }
 
     private Future<Void> change(Future<Instance> target, Function<Instance, Future<Void>> change) {
@@ -187,19 +245,22 @@ final class RegistrationRoutes {
                                         + "\". Ensure that the service ID is passed, not the service name.")));
     }
 
-    /** Changes each service that has a check with this id. */
-    private Future<Void> withCheck(String id, Function<Instance, Future<Void>> change) {
-        return byCheck.apply(id).compose(all -> {
-            List<Future<Void>> changes = all.stream()
-                    .map(service -> change(Future.succeededFuture(service.instance()), change))
-                    .toList();
-            if (changes.isEmpty()) {
-                throw new RejectedException(
-                        404,
-                        "Unknown check ID \"" + id + "\". Ensure that the check ID is passed, not the check name.");
-            }
-            return Future.join(changes).mapEmpty();
-        });
+    /** Changes each service of the caller that has a check with this id. Another team may use the same id. */
+    private Future<Void> withCheck(RoutingContext context, String id, Function<Instance, Future<Void>> change) {
+        return byCheck.apply(id)
+                .compose(all -> Permit.of(context).requireAny(all, LocalViews::name))
+                .compose(all -> {
+                    List<Future<Void>> changes = all.stream()
+                            .map(service -> change(Future.succeededFuture(service.instance()), change))
+                            .toList();
+                    if (changes.isEmpty()) {
+                        throw new RejectedException(
+                                404,
+                                "Unknown check ID \"" + id
+                                        + "\". Ensure that the check ID is passed, not the check name.");
+                    }
+                    return Future.join(changes).mapEmpty();
+                });
     }
 
     private static Future<Void> withinTime(Future<Void> change) {

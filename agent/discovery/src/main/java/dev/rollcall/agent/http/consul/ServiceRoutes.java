@@ -1,5 +1,7 @@
 package dev.rollcall.agent.http.consul;
 
+import dev.rollcall.agent.access.Gate;
+import dev.rollcall.agent.access.LocalViews;
 import dev.rollcall.agent.http.Bodies;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.body.RejectedException;
@@ -37,6 +39,7 @@ final class ServiceRoutes {
     private final LocalServices services;
     private final TableQueries queries;
     private final AgentInfo agent;
+    private final Gate gate;
 
     /** A local service. Its checks have their output, which is not in the catalog. */
     private record Local(ServiceEntry entry, List<Check> checks) {
@@ -61,7 +64,8 @@ final class ServiceRoutes {
         }
     }
 
-    ServiceRoutes(LocalServices services, TableQueries queries, AgentInfo agent) {
+    ServiceRoutes(LocalServices services, TableQueries queries, AgentInfo agent, Gate gate) {
+        this.gate = gate;
         this.services = services;
         this.queries = queries;
         this.agent = agent;
@@ -203,7 +207,7 @@ final class ServiceRoutes {
         Function<LocalService, Local> local = service -> Local.of(service, agent.datacenter());
         TableQueries.read(
                 context,
-                services.list(),
+                LocalViews.of(context, services, gate),
                 all -> respond.accept(all.stream().map(local).toList()));
     }
 }

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.consul;
 
+import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.catalog.PagedList;
 import dev.rollcall.agent.catalog.Selection;
@@ -229,13 +230,18 @@ final class TableQueries {
                     indexes.isUnknown(known, topic, first)
                             ? Math.min(UNKNOWN_INDEX_WAIT_MS, parameters.waitMs())
                             : parameters.timeoutMs(),
-                    wake -> topic.subscribe()
-                            .apply(() -> read(context, topic.read().get(), list -> {
-                                if (indexes.of(topic, list) > known
-                                        || list.version().generation() != generation) {
-                                    wake.run();
-                                }
-                            }))::close,
+                    wake -> {
+                        ReadScope.of(context).recheck(() -> topic.read().get(), wake);
+                        // The response reads again, and reports a failure.
+                        return topic.subscribe()
+                                .apply(() -> topic.read().get().onComplete(list -> {
+                                    if (list.failed()
+                                            || indexes.of(topic, list.result()) > known
+                                            || list.result().version().generation() != generation) {
+                                        wake.run();
+                                    }
+                                }))::close;
+                    },
                     changed -> respond(context, topic, known, respond));
         });
     }

@@ -1,10 +1,12 @@
 package dev.rollcall.agent.http.consul;
 
+import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.catalog.Selection;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.Subscription;
 import io.vertx.core.Future;
+import io.vertx.ext.web.RoutingContext;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
@@ -23,16 +25,17 @@ record Topic<S extends Lookup.Result>(
         Function<S, Object> state,
         Function<Runnable, Subscription> subscribe) {
     /** Returns the topic of one service. */
-    static Topic<Lookup.Found> service(Lookup lookup, String name) {
+    static Topic<Lookup.Found> service(RoutingContext context, Lookup lookup, String name) {
+        ReadScope scope = ReadScope.of(context);
         return new Topic<>(
-                () -> lookup.find(name),
+                () -> scope.read(name, () -> lookup.find(name)),
                 found -> found.view().index(),
                 Lookup.Found::view,
                 listener -> lookup.subscribe(name, (view, reset) -> listener.run()));
     }
 
-    /** Returns the topic of all services. */
-    static Topic<Selection> all(Catalog catalog, ToLongFunction<Selection> index) {
-        return new Topic<>(catalog::all, index, all -> all, catalog::subscribe);
+    /** Returns the topic of all services that a request may read. */
+    static Topic<Selection> all(RoutingContext context, Catalog catalog, ToLongFunction<Selection> index) {
+        return new Topic<>(() -> catalog.all(context), index, all -> all, catalog::subscribe);
     }
 }

@@ -1,5 +1,10 @@
 package dev.rollcall.agent.http.discovery;
 
+import dev.rollcall.agent.access.Gate;
+import dev.rollcall.agent.access.LocalViews;
+import dev.rollcall.agent.access.Permit;
+import dev.rollcall.agent.access.ReadScope;
+import dev.rollcall.agent.access.Refusals;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.Parameters;
@@ -15,6 +20,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeoutException;
 
@@ -27,10 +33,12 @@ final class AgentHandlers {
     private final EndpointTable table;
     private final AgentView agent;
     private final Catalog catalog;
+    private final Gate gate;
     private final ListResponses responses;
 
     /** @param responses without a limit of its own */
-    AgentHandlers(Registry registry, AgentView agent, Catalog catalog, ListResponses responses) {
+    AgentHandlers(Registry registry, AgentView agent, Catalog catalog, ListResponses responses, Gate gate) {
+        this.gate = gate;
         this.responses = responses;
         this.services = registry.services();
         this.table = registry.table();
@@ -39,17 +47,21 @@ final class AgentHandlers {
     }
 
     void show(RoutingContext context) {
-        services.list()
-                .onSuccess(local -> {
-                    ListBody<?> body = ResponseBodies.agent(
-                            agent,
-                            table,
-                            catalog.status(),
-                            services.checkProblems().current(),
-                            local);
-                    DiscoveryRoutes.jsonHead(context);
-                    responses.send(context, body.parts("", ""));
-                })
+        ReadScope scope = ReadScope.of(context);
+        LocalViews.of(context, services, gate)
+                .compose(local -> scope.filter(gate.refusals().registrations(), Refusals.Registration::service)
+                        .onSuccess(refused -> {
+                            ListBody<?> body = ResponseBodies.agent(
+                                    agent,
+                                    table,
+                                    catalog.status(),
+                                    services.checkProblems().current(),
+                                    local,
+                                    gate,
+                                    refused);
+                            DiscoveryRoutes.jsonHead(context);
+                            responses.send(context, body.parts("", ""));
+                        }))
                 .onFailure(context::fail);
     }
 
@@ -57,13 +69,18 @@ final class AgentHandlers {
         JsonObject body = parse(received);
         boolean wait = Parameters.exactFlag(context, "wait");
         String service = body.getString("service");
-        Future<Void> done;
-        if (body.getBoolean("undo", false)) {
-            done = services.undrain(service);
-        } else {
-            done = wait ? services.drainAndWait(service) : services.drain(service);
-        }
-        done.compose(ignored -> services.list())
+        boolean undo = body.getBoolean("undo", false);
+        Permit permit = Permit.of(context);
+        LocalServices requested = services.as(permit.user());
+        Future<List<String>> affected = service != null
+                ? Future.succeededFuture(List.of(service))
+                : services.list().map(all -> all.stream().map(LocalViews::name).toList());
+        affected.compose(permit::require)
+                .compose(owner -> undo
+                        ? requested.undrain(service)
+                        : wait ? requested.drainAndWait(service) : requested.drain(service))
+                .compose(ignored -> services.list())
+                .compose(all -> permit.requireAny(all, LocalViews::name))
                 .onSuccess(local -> DiscoveryRoutes.json(context, ResponseBodies.drained(local)))
                 .onFailure(cause -> sendError(context, cause));
     }

@@ -1,5 +1,7 @@
 package dev.rollcall.agent.http.discovery;
 
+import dev.rollcall.agent.access.Gate;
+import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.catalog.InstanceSearch;
 import dev.rollcall.agent.catalog.PagedList;
@@ -77,6 +79,7 @@ public final class DiscoveryRoutes {
     private final DnsResolver dns;
     private final AgentHandlers agent;
     private final Limits limits;
+    private final Gate gate;
     private final AtomicInteger streams = new AtomicInteger();
     private final ListResponses lists;
     /** Responses about one service, this agent or the names of all services, which only the client port limits. */
@@ -96,12 +99,14 @@ public final class DiscoveryRoutes {
         }
     }
 
-    public DiscoveryRoutes(Registry registry, Catalog catalog, DnsResolver dns, AgentView agent, Limits limits) {
+    public DiscoveryRoutes(
+            Registry registry, Catalog catalog, DnsResolver dns, AgentView agent, Limits limits, Gate gate) {
+        this.gate = gate;
         this.lookup = registry.table();
-        this.losses = new LossConfirmationHandler(registry.table()::confirmLosses);
+        this.losses = new LossConfirmationHandler(registry.table());
         this.catalog = catalog;
         this.dns = dns;
-        this.agent = new AgentHandlers(registry, agent, catalog, lookups);
+        this.agent = new AgentHandlers(registry, agent, catalog, lookups, gate);
         this.limits = limits;
         this.lists = new ListResponses(limits.lists());
     }
@@ -124,22 +129,23 @@ public final class DiscoveryRoutes {
 
     /** Mounts all routes. */
     public void mountOn(Router router) {
-        get(router, "/v1/services", ofAll(this::services));
-        get(router, "/v1/services/:name", this::service);
-        get(router, "/v1/instances", ofAll(this::instances));
-        get(router, Catalog.SEARCH_PATH, this::search);
-        get(router, "/v1/prometheus/targets", ofAll(this::prometheusTargets));
-        get(router, "/v1/agent", agent::show);
-        get(router, "/resolve", this::resolve);
+        get(router, gate, "/v1/services", ofAll(this::services));
+        get(router, gate, "/v1/services/:name", this::service);
+        get(router, gate, "/v1/instances", ofAll(this::instances));
+        get(router, gate, Catalog.SEARCH_PATH, this::search);
+        get(router, gate, "/v1/prometheus/targets", ofAll(this::prometheusTargets));
+        get(router, gate, "/v1/agent", agent::show);
+        get(router, gate, "/resolve", this::resolve);
         post(router, "/v1/agent/drain", context -> withBody(context, body -> agent.drain(context, body)));
         post(router, "/v1/services/:name/confirm", losses::confirm);
     }
 
     /** Mounts a route for requests that change something. */
-    private static void post(Router router, String path, Handler<RoutingContext> handler) {
+    private void post(Router router, String path, Handler<RoutingContext> handler) {
         router.post(path)
                 .failureHandler(DiscoveryRoutes::fail)
                 .handler(new CrossOriginFilter(Problem::send))
+                .handler(gate::identifyWriter)
                 .handler(handler);
         router.route(path).handler(AllowedMethods.refuse("POST", Problem::send));
     }
@@ -152,10 +158,8 @@ public final class DiscoveryRoutes {
                 .onFailure(context::fail);
     }
 
-    static void get(Router router, String path, Handler<RoutingContext> handler) {
-        router.get(path)
-                .method(HttpMethod.HEAD)
-                .failureHandler(DiscoveryRoutes::fail)
+    static void get(Router router, Gate gate, String path, Handler<RoutingContext> handler) {
+        gate.guardLookups(router.get(path).method(HttpMethod.HEAD).failureHandler(DiscoveryRoutes::fail))
                 .handler(handler);
         router.route(path).handler(AllowedMethods.refuse("GET, HEAD", Problem::send));
     }
@@ -178,15 +182,17 @@ public final class DiscoveryRoutes {
             admitStream(context);
             EventStream<Selection> stream =
                     stream(context, listEvents, () -> catalog.isLocal() && isIncomplete(catalog.all()));
-            stream.open(
-                    "services",
-                    listener -> catalog.subscribe(() -> {
-                        if (catalog.isLocal()) {
-                            catalog.all().onSuccess(all -> listener.accept(all, false));
-                        } else {
-                            stream.reset();
-                        }
-                    }));
+            stream.open("services", listener -> {
+                LatestSelection readable = new LatestSelection(context, catalog, all -> listener.accept(all, false));
+                ReadScope.of(context).recheck(readable::update, stream::reset);
+                return catalog.subscribe(() -> {
+                    if (catalog.isLocal()) {
+                        var unused = readable.update();
+                    } else {
+                        stream.reset();
+                    }
+                });
+            });
         } else {
             admitStream(context);
             PagedEventStream.open(context, catalog, limits.heartbeatMs()).onComplete(end -> streams.decrementAndGet());
@@ -228,6 +234,7 @@ public final class DiscoveryRoutes {
             throw new RejectedException(400, "give exactly one parameter: address, agent or tag");
         }
         catalog.search(searches.get(0))
+                .compose(found -> ReadScope.of(context).filter(found, Instance::service))
                 .onSuccess(found -> send(
                         context, lists, ResponseBodies.found(found), catalog.isLocal() && isIncomplete(catalog.all())))
                 .onFailure(context::fail);
@@ -250,6 +257,7 @@ public final class DiscoveryRoutes {
             RoutingContext context, Handler<Selection> respond, Function<Selection, PagedList<?>> paged) {
         catalog.all()
                 .compose(all -> all.paged() ? Future.succeededFuture(all) : filtered(context, all, catalog::query))
+                .compose(all -> all.readable(context))
                 .onSuccess(selection -> {
                     if (selection.paged()) {
                         jsonHead(context).putHeader("Age", "0");
@@ -293,16 +301,28 @@ public final class DiscoveryRoutes {
         }
         boolean all = Parameters.exactFlag(context, "all");
         if (isStream(context)) {
-            admitStream(context);
-            stream(context, all ? instanceEvents : endpointEvents, () -> isIncomplete(lookup.find(name)))
-                    .open(name, listener -> lookup.subscribe(name, listener::accept));
+            ReadScope.of(context)
+                    .require(name)
+                    .map(permitted -> follow(context, name, all))
+                    .onFailure(context::fail);
         } else {
             lookUp(context, name, all);
         }
     }
 
+    private EventStream<ServiceView> follow(RoutingContext context, String name, boolean all) {
+        admitStream(context);
+        EventStream<ServiceView> stream =
+                stream(context, all ? instanceEvents : endpointEvents, () -> isIncomplete(lookup.find(name)));
+        stream.open(name, listener -> lookup.subscribe(name, listener::accept));
+        ReadScope scope = ReadScope.of(context);
+        scope.recheck(() -> scope.require(name), stream::reset);
+        return stream;
+    }
+
     private void lookUp(RoutingContext context, String name, boolean all) {
-        lookup.find(name)
+        ReadScope.of(context)
+                .read(name, () -> lookup.find(name))
                 .compose(found -> filtered(
                                 context,
                                 IncompleteLists.require(found).view(),
@@ -349,13 +369,14 @@ public final class DiscoveryRoutes {
         if (lookup.version() == null) {
             throw new Lookup.NotLoadedException();
         }
-        lookUp(name, type)
+        ReadScope scope = ReadScope.of(context);
+        lookUp(scope.isOpen() ? dns : dns.restrictedTo(scope::allows), name, type)
                 .onSuccess(answer ->
                         head(context).end(Bodies.of(context, answer.toJson().encode())));
     }
 
     /** A name that looks complete but has no records may be a short one: {@code orders.}, or a service named rollcall. */
-    private Future<DnsAnswer> lookUp(String name, DnsRecordType type) {
+    private static Future<DnsAnswer> lookUp(DnsResolver dns, String name, DnsRecordType type) {
         String completed = name + (name.endsWith(".") ? "" : ".") + "service." + DnsZone.DEFAULT_DOMAIN + ".";
         return dns.lookUpShort(name, type)
                 .compose(answer -> !answer.answers().isEmpty()

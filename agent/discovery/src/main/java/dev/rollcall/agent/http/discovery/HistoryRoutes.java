@@ -1,5 +1,7 @@
 package dev.rollcall.agent.http.discovery;
 
+import dev.rollcall.agent.access.Gate;
+import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.agent.http.Bodies;
 import dev.rollcall.agent.http.PartStream;
 import dev.rollcall.agent.http.StoreErrors;
@@ -11,6 +13,7 @@ import dev.rollcall.registry.history.HistoryReader.Result;
 import dev.rollcall.registry.history.InstanceChange;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.InvalidServiceException;
+import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
@@ -29,9 +32,11 @@ public final class HistoryRoutes {
 
     private static final int DEFAULT_EVENTS = 100;
     private final HistoryReader reader;
+    private final Gate gate;
     private final AtomicInteger requests = new AtomicInteger();
 
-    public HistoryRoutes(HistoryReader reader) {
+    public HistoryRoutes(HistoryReader reader, Gate gate) {
+        this.gate = gate;
         this.reader = reader;
     }
 
@@ -42,8 +47,8 @@ public final class HistoryRoutes {
 
     /** Mounts all routes. */
     public void mountOn(Router router) {
-        DiscoveryRoutes.get(router, "/v1/services/:name/history", this::history);
-        DiscoveryRoutes.get(router, "/v1/history", this::history);
+        DiscoveryRoutes.get(router, gate, "/v1/services/:name/history", this::history);
+        DiscoveryRoutes.get(router, gate, "/v1/history", this::history);
     }
 
     private void history(RoutingContext context) {
@@ -58,12 +63,26 @@ public final class HistoryRoutes {
             throw new RejectedException(
                     503, "too many concurrent requests for the history (limit " + MAX_REQUESTS + "): try again");
         }
-        reader.read(query)
+        read(query, ReadScope.of(context))
                 .onSuccess(result -> send(context, encode(query, result)))
                 .onFailure(cause -> {
                     requests.decrementAndGet();
-                    StoreErrors.problem("the store cannot be read", cause).send(context);
+                    if (cause instanceof RejectedException) {
+                        context.fail(cause);
+                    } else {
+                        StoreErrors.problem("the store cannot be read", cause).send(context);
+                    }
                 });
+    }
+
+    private Future<Result> read(Query query, ReadScope scope) {
+        String service = query.service();
+        return service != null
+                ? scope.read(service, () -> reader.read(query))
+                : reader.read(query)
+                        .compose(all -> scope.filter(
+                                        all.events(), event -> event.change().service())
+                                .map(some -> new Result(some, all.next(), all.stale())));
     }
 
     private void send(RoutingContext context, JsonObject body) {
@@ -152,6 +171,9 @@ public final class HistoryRoutes {
                 .put("status", change.status().text())
                 .put("agent", change.agent())
                 .put("reason", change.reason());
+        if (!change.user().isEmpty()) {
+            json.put("user", change.user());
+        }
         if (event.late()) {
             json.put("late", true);
         }

@@ -1,12 +1,16 @@
 package dev.rollcall.agent.http.discovery;
 
+import dev.rollcall.agent.access.Permit;
+import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.registry.model.DnsLabel;
-import io.vertx.core.Future;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
-import java.util.function.Function;
+import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -14,10 +18,10 @@ import org.slf4j.LoggerFactory;
 final class LossConfirmationHandler {
     private static final Logger LOG = LoggerFactory.getLogger(LossConfirmationHandler.class);
 
-    private final Function<String, Future<Integer>> confirmLosses;
+    private final EndpointTable table;
 
-    LossConfirmationHandler(Function<String, Future<Integer>> confirmLosses) {
-        this.confirmLosses = confirmLosses;
+    LossConfirmationHandler(EndpointTable table) {
+        this.table = table;
     }
 
     void confirm(RoutingContext context) {
@@ -25,8 +29,10 @@ final class LossConfirmationHandler {
         if (!DnsLabel.isLegal(service)) {
             throw new RejectedException(400, "'" + service + "' is not a service name");
         }
-        confirmLosses
-                .apply(service)
+        Permit permit = Permit.of(context);
+        permit.require(List.of(service))
+                .compose(owner -> permit.write(backend -> table.confirmLosses(
+                        service, permit.user(), new EtcdKeyValue(new EtcdClient(context.vertx(), backend)))))
                 .onSuccess(removed -> {
                     LOG.info(
                             "{}: the loss of instances was confirmed by a request, {} suspects removed",
@@ -35,7 +41,16 @@ final class LossConfirmationHandler {
                     DiscoveryRoutes.json(
                             context, new JsonObject().put("service", service).put("removed", removed));
                 })
-                .onFailure(cause -> StoreErrors.problem("the store has not recorded the confirmation", cause)
-                        .send(context));
+                .onFailure(cause -> {
+                    if (cause instanceof RejectedException) {
+                        context.fail(cause);
+                    } else {
+                        StoreErrors.problem(
+                                        "the store has not recorded the confirmation in the key "
+                                                + InstanceRecord.INSTANCES + service,
+                                        cause)
+                                .send(context);
+                    }
+                });
     }
 }

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.discovery;
 
+import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.catalog.PagedList;
 import dev.rollcall.agent.catalog.Selection;
@@ -42,6 +43,11 @@ final class PagedEventStream implements PartStream.Source {
         PagedEventStream events = new PagedEventStream(context, catalog, heartbeatMs);
         Subscription subscription = catalog.subscribe(events::wake);
         ClientDisconnect.handle(context.response(), events::wake);
+        ReadScope scope = ReadScope.of(context);
+        scope.recheck(scope::coversAll, () -> {
+            context.response().reset();
+            events.wake();
+        });
         return PartStream.send(context, catalog.scans()::isContended, events).andThen(ended -> subscription.close());
     }
 

@@ -1,5 +1,7 @@
 package dev.rollcall.agent.http.discovery;
 
+import dev.rollcall.agent.access.Gate;
+import dev.rollcall.agent.access.Refusals;
 import dev.rollcall.agent.catalog.CatalogStatus;
 import dev.rollcall.agent.catalog.PagedList;
 import dev.rollcall.agent.catalog.RegistryCapacity;
@@ -161,7 +163,9 @@ final class ResponseBodies {
             EndpointTable table,
             CatalogStatus catalog,
             ProbeProblems.@Nullable Current checkProblem,
-            List<LocalService> services) {
+            List<LocalService> services,
+            Gate gate,
+            List<Refusals.Registration> refused) {
         JsonObject head = new JsonObject()
                 .put("id", agent.id())
                 .put("role", agent.role())
@@ -185,6 +189,20 @@ final class ResponseBodies {
             head.put(
                     "capacity",
                     JsonObject.of("instances", table.ordinaryInstances(), "limit", RegistryCapacity.of(table)));
+        }
+        head.put("authentication", gate.isAuthenticationEnabled());
+        if (!refused.isEmpty()) {
+            head.put(
+                    "refusals",
+                    new JsonArray(refused.stream()
+                            .map(one -> JsonObject.of(
+                                    "service",
+                                    one.service(),
+                                    "refusal",
+                                    one.reason(),
+                                    "time",
+                                    one.time().toString()))
+                            .toList()));
         }
         return new ListBody<>(head, "services", services, ResponseBodies::localService);
     }

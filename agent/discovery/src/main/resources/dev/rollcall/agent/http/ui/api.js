@@ -8,6 +8,7 @@ const TIMEOUT_MS = 10_000;
 const SILENCE_MS = 20_000;
 const RETRY_MS = [500, 1_000, 2_000, 5_000];
 const TOKEN = 'rollcall.token';
+const USER = 'rollcall.user';
 
 /** An error response, or a missing one (status 0). */
 export class RequestError extends Error {
@@ -15,7 +16,7 @@ export class RequestError extends Error {
     super(text);
     this.status = status;
     /** Whether a user has to log in, or has no permission. */
-    this.login = code === 16 || code === 7 || text.includes('user name is empty');
+    this.login = status === 401 || status === 403 || code === 16 || code === 7 || text.includes('user name is empty');
   }
 }
 
@@ -30,10 +31,12 @@ async function failure(response) {
     response.status, body.detail ?? body.message ?? `the agent responded with status ${response.status}`, body.code);
 }
 
-async function send(path, options) {
+/** Sends a request as the user who has logged in. */
+async function send(path, options, token = sessionStorage.getItem(TOKEN)) {
+  const headers = { ...options.headers, ...(token && { Authorization: `Bearer ${token}` }) };
   let response;
   try {
-    response = await fetch(new URL(path, ROOT), { cache: 'no-store', ...options });
+    response = await fetch(new URL(path, ROOT), { cache: 'no-store', ...options, headers });
   } catch (error) {
     throw new RequestError(0, error.name === 'TimeoutError' ? 'the agent did not respond in time' : 'the agent cannot be reached');
   }
@@ -52,15 +55,23 @@ export async function post(path, body) {
   return (await send(path, options)).json();
 }
 
-/** Calls a method of the JSON gateway, as the user who has logged in. */
+/** Calls a method of the JSON gateway. */
 export async function etcd(method, message, signal = AbortSignal.timeout(TIMEOUT_MS)) {
-  const token = sessionStorage.getItem(TOKEN);
-  return send(`v3/${method}`, {
-    method: 'POST', body: JSON.stringify(message), signal, headers: token ? { Authorization: `Bearer ${token}` } : {},
-  });
+  return send(`v3/${method}`, { method: 'POST', body: JSON.stringify(message), signal });
 }
 
-/** Asks for a user name and a password. Returns whether the user has logged in. */
+/** Returns the user who has logged in, or null. */
+export function user() {
+  return sessionStorage.getItem(USER);
+}
+
+export function logout() {
+  sessionStorage.removeItem(TOKEN);
+  sessionStorage.removeItem(USER);
+  location.reload();
+}
+
+/** Asks for a user name and a password, and fires the event login. Returns whether the user has logged in. */
 export function login() {
   return new Promise(resolve => {
     const problem = h('p', { class: 'problem', role: 'alert' });
@@ -69,9 +80,12 @@ export function login() {
     const submit = async event => {
       event.preventDefault();
       try {
-        const response = await post('v3/auth/authenticate', { name: name.value, password: password.value });
-        sessionStorage.setItem(TOKEN, response.token);
+        const body = JSON.stringify({ name: name.value, password: password.value });
+        const response = await send('v3/auth/authenticate', { method: 'POST', body, signal: AbortSignal.timeout(TIMEOUT_MS) }, null);
+        sessionStorage.setItem(TOKEN, (await response.json()).token);
+        sessionStorage.setItem(USER, name.value);
         dialog.close('yes');
+        dispatchEvent(new Event('login'));
       } catch (error) {
         problem.textContent = plain(error.message);
       }
@@ -80,7 +94,7 @@ export function login() {
       h('h2', {}, 'Log in'),
       h('form', { onsubmit: submit },
         h('label', {}, 'User', name),
-        h('label', {}, 'Password', password),
+        h('label', {}, 'Password or token', password),
         problem,
         h('div', { class: 'actions' },
           h('button', { type: 'button', onclick: () => dialog.close('') }, 'Cancel'),

@@ -1,5 +1,5 @@
 // The frame of the page: views, connection state and keyboard.
-import { follow, get } from './api.js';
+import { follow, get, login, logout, user } from './api.js';
 import { h, plain, time } from './dom.js';
 import { historyView } from './history.js';
 import { keysView } from './keys.js';
@@ -14,6 +14,7 @@ const REDRAW_MS = 100;
 const main = document.getElementById('main');
 const banner = document.getElementById('banner');
 const state = document.getElementById('connection');
+const account = document.getElementById('account');
 const links = [...document.querySelectorAll('nav a')];
 
 /** What all views share. */
@@ -104,7 +105,11 @@ function draw() {
 }
 
 function lost(error, heard) {
-  if (error) {
+  if (error?.login) {
+    show('lost', 'Not logged in', h('span', {}, user() ? 'The login is no longer valid.' : 'This agent shows its services to users only.'),
+      h('button', { onclick: login }, 'Log in'));
+    showAccount(true);
+  } else if (error) {
     show('lost', 'Not connected', h('span', {},
       `Not connected: ${error.message}. `,
       shared.loaded
@@ -121,10 +126,16 @@ async function identify() {
   try {
     shared.agent = await get('v1/agent');
     document.getElementById('agent').textContent = `${plain(shared.agent.id)} · ${shared.agent.role}`;
+    showAccount(shared.agent.authentication);
     view.changed?.(new Set());
   } catch {
     // The stream reports lost connections.
   }
+}
+
+function showAccount(needed) {
+  account.hidden = !needed && !user();
+  account.textContent = user() ? `Log out ${plain(user())}` : 'Log in';
 }
 
 /** The links that the arrow keys select, from top to bottom. */
@@ -184,5 +195,12 @@ document.querySelector('.skip').addEventListener('click', event => {
 });
 addEventListener('keydown', key);
 addEventListener('hashchange', open);
+account.addEventListener('click', () => (user() ? logout() : login()));
+// What the page may show depends on the user.
+addEventListener('login', () => {
+  showAccount(true);
+  reconnect();
+  open();
+});
 open();
 const reconnect = follow('v1/services', received, lost);

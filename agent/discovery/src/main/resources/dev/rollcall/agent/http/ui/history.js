@@ -6,7 +6,7 @@ import { h, notice, search, time, update } from './dom.js';
 const RECORDED_MS = 1_500;
 const PAGE = 50;
 
-const STATUSES = { registered: 'starting', deregistered: 'gone', expired: 'critical', changed: 'starting' };
+const STATUSES = { registered: 'starting', deregistered: 'gone', expired: 'critical', confirmed: 'gone', changed: 'starting' };
 
 function day(date) {
   return date.toLocaleDateString([], { weekday: 'long', day: 'numeric', month: 'long' });
@@ -19,9 +19,9 @@ function item({ event, first, service }) {
     h('time', { datetime: event.time, title: date.toLocaleString() }, `${event.late ? '~' : ''}${time(date)}`),
     h('div', {},
       h('strong', {}, event.event), event.count > 1 && ` ${event.count} times`,
-      h('span', { class: 'what' }, service ? event.instance : h('a', { href: `#/services/${event.service}`, 'data-row': true }, event.instance)),
+      h('span', { class: 'what' }, service ? event.instance : h('a', { href: `#/services/${event.service}`, 'data-row': true }, event.instance || event.service)),
       event.reason && h('p', {}, event.reason),
-      h('small', {}, `${event.address}${event.agent ? ` · by ${event.agent}` : ''}`)));
+      h('small', {}, [event.address, event.agent && `by ${event.agent}`, event.user && `user ${event.user}`].filter(Boolean).join(' · '))));
 }
 
 /**

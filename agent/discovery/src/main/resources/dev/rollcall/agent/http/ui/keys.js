@@ -121,7 +121,7 @@ export function keysView(shared, parameter) {
     summary.textContent = '';
     body.replaceChildren();
     rest.replaceChildren(error.login
-      ? notice('The keys need a user', error.message, h('button', { class: 'primary', onclick: async () => { if (await login()) load(); } }, 'Log in'))
+      ? notice('The keys need a user', error.message, h('button', { class: 'primary', onclick: login }, 'Log in'))
       : notice('The keys cannot be read', error.message));
   }
 

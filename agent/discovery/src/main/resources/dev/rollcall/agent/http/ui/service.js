@@ -157,7 +157,9 @@ export function serviceView(shared, name) {
         fact('Zone', instance.zone || '–'),
         fact('Weight', String(instance.weight)),
         fact('Lease', `${instance.ttl} s `, id && open && h('code', {}, id),
-          open && hidden && !id && h('button', { class: 'link', onclick: async () => { if (await login()) load(); } }, 'log in to see its ID')),
+          open && hidden && !id && h('button', { class: 'link', onclick: login }, 'log in to see its ID')),
+        instance.users?.registration && fact('Registered by', instance.users.registration),
+        draining && instance.users?.drain && fact('Drained by', instance.users.drain),
         fact('Owner', instance.agent.id || '–', local && h('small', {}, ' this agent'))),
       open && h('div', { class: 'details' },
         (instance.tags.length > 0 || meta.length > 0) && h('p', { class: 'tags' },
@@ -193,7 +195,8 @@ export function serviceView(shared, name) {
       await request();
       load();
     } catch (error) {
-      warning.replaceChildren(h('div', { class: 'alert' }, h('p', { role: 'alert' }, h('strong', {}, 'Nothing was changed: '), error.message)));
+      warning.replaceChildren(h('div', { class: 'alert' }, h('p', { role: 'alert' }, h('strong', {}, 'Nothing was changed: '), error.message),
+        error.login && h('button', { onclick: login }, 'Log in')));
     }
   }
 

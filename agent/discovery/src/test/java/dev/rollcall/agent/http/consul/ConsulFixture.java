@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.consul;
 
+import dev.rollcall.agent.access.TestGate;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.etcd.rpc.MemoryBackend;
@@ -101,7 +102,7 @@ final class ConsulFixture implements AutoCloseable {
                 new AgentInfo("n1", "dc1", () -> false, () -> "10.0.0.9", () -> Future.succeededFuture(members));
         server = vertx.createHttpServer();
         Router router = Router.router(vertx);
-        routes = new ConsulRoutes(registry, catalog, agent, blockingQueries);
+        routes = new ConsulRoutes(registry, catalog, agent, blockingQueries, TestGate.of(vertx, backend));
         routes.mountOn(router);
         Await.value(server.requestHandler(router).listen(0, "127.0.0.1"));
         registry.start();

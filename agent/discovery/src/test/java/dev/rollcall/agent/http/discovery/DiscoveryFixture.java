@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.discovery;
 
+import dev.rollcall.agent.access.TestGate;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.client.EtcdClient;
@@ -101,7 +102,8 @@ final class DiscoveryFixture implements AutoCloseable {
                 catalog,
                 dns,
                 new AgentView("n1", "client", () -> upstream),
-                new Limits(MAX_STREAMS, MAX_LISTS, heartbeatMs));
+                new Limits(MAX_STREAMS, MAX_LISTS, heartbeatMs),
+                TestGate.of(vertx, backend));
         routes.mountOn(router);
         Await.value(server.requestHandler(router).listen(0, "127.0.0.1"));
     }

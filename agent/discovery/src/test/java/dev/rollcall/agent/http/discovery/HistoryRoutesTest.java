@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.access.TestGate;
+import dev.rollcall.agent.etcd.rpc.MemoryBackend;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.Records;
@@ -39,7 +41,7 @@ class HistoryRoutesTest {
     @BeforeEach
     void start() {
         Router router = Router.router(vertx);
-        new HistoryRoutes(history.reader()).mountOn(router);
+        new HistoryRoutes(history.reader(), TestGate.of(vertx, new MemoryBackend())).mountOn(router);
         Await.value(server.requestHandler(router).listen(0, "127.0.0.1"));
         table.start();
         history.start();

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.config.flags;
 
+import dev.rollcall.agent.access.AccessPolicy;
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.WatchedFile;
 import dev.rollcall.agent.config.AgentConfig;
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +24,11 @@ final class AuthFlags {
     private AuthFlags() {}
 
     static AgentConfig.Auth read(Settings settings, List<String> warnings) throws ConfigException {
+        boolean readPermission = settings.bool(Flag.REQUIRE_READ_PERMISSION, false);
+        if (readPermission && !settings.has(Flag.READ_USER)) {
+            warnings.add(
+                    "with --require-read-permission and authentication, DNS shows only what --read-user may read, and there is none");
+        }
         return new AgentConfig.Auth(
                 new MemberConfig.Auth(
                         settings.value(Flag.AUTH_TOKEN, Optional.<MemberConfig.Jwt>empty(), text -> jwt(text, settings))
@@ -33,7 +40,13 @@ final class AuthFlags {
                         settings.value(Flag.BCRYPT_COST, MemberConfig.Auth.DEFAULT.bcryptCost(), text ->
                                 (int) Values.number(text, 4, 31))),
                 credentials(settings, Flag.AGENT_USER, Flag.AGENT_PASSWORD_FILE, warnings),
-                credentials(settings, Flag.READ_USER, Flag.READ_PASSWORD_FILE, warnings));
+                credentials(settings, Flag.READ_USER, Flag.READ_PASSWORD_FILE, warnings),
+                settings.value(
+                        Flag.ANONYMOUS_HOSTS,
+                        AccessPolicy.Hosts.LOCAL,
+                        text -> AccessPolicy.Hosts.valueOf(
+                                Values.word(text, "local", "all", "none").toUpperCase(Locale.ROOT))),
+                readPermission);
     }
 
     /** Parses {@code simple} or {@code jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256,ttl=10m}. */

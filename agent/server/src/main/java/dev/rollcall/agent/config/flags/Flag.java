@@ -505,21 +505,19 @@ public enum Flag {
             Section.AUTH,
             "NAME",
             "",
-            "User of this agent while authentication is enabled. Needs permission to read and write keys from"
-                    + " rollcall/ to rollcall0.",
+            "User of this agent while authentication is enabled; see 'rollcall auth grant-service'. Without it, a voter is the user rollcall-voter.",
             Trait.OURS),
     AGENT_PASSWORD_FILE(
             Section.AUTH,
             "FILE",
             "",
-            "File whose first line is the password of --agent-user. Reloaded when it changes.",
+            "File whose first line is the password or a long-lived token of --agent-user. Reloaded when it changes.",
             Trait.OURS),
     READ_USER(
             Section.AUTH,
             "NAME",
             "",
-            "User that serves lookups over HTTP and DNS, and Consul's key-value API, while authentication is enabled."
-                    + " Lookups use --agent-user by default.",
+            "User of requests to Consul's keys that have no credentials, and of DNS with --require-read-permission.",
             Trait.OURS),
     READ_PASSWORD_FILE(
             Section.AUTH,
@@ -527,6 +525,19 @@ public enum Flag {
             "",
             "File whose first line is the password of --read-user. Reloaded when it changes.",
             Trait.OURS),
+    ANONYMOUS_HOSTS(
+            Section.AUTH,
+            "local|all|none",
+            "local",
+            "Hosts whose callers act as --agent-user if they have no credentials. local is loopback and unix sockets; others get status 401.",
+            Trait.OURS),
+    REQUIRE_READ_PERMISSION(
+            Section.AUTH,
+            "",
+            "false",
+            "Lookups show only the services that the caller may read, while authentication is enabled.",
+            Trait.OURS,
+            Trait.SWITCH),
 
     LOG_OUTPUTS(
             Section.LOGGING,

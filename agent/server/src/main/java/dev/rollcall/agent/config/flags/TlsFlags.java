@@ -9,6 +9,7 @@ import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.agent.tls.TlsSettings;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -288,9 +289,16 @@ final class TlsFlags {
         if (given != null) {
             return given.value();
         }
-        return directory == null || name == null
-                ? null
-                : Path.of(directory.value(), name).toString();
+        if (directory == null || name == null) {
+            return null;
+        }
+        // The key of the voters' client port does not belong on other hosts.
+        boolean ofAgent = name.startsWith("server.")
+                && settings.has(Flag.JOIN)
+                && !Files.exists(Path.of(directory.value(), "server.key"))
+                && Files.exists(Path.of(directory.value(), "agent.crt"));
+        return Path.of(directory.value(), ofAgent ? name.replace("server", "agent") : name)
+                .toString();
     }
 
     private List<String> names(Flag flag) {

@@ -24,7 +24,9 @@ final class UnknownVariables {
             "KEY",
             "INSECURE_SKIP_TLS_VERIFY",
             "INSECURE_TRANSPORT",
-            "USER");
+            "USER",
+            "PASSWORD",
+            "TOKEN");
 
     /** Kubernetes injects these, and {@code *_PORT} with a URL, for each Service of the namespace. */
     private static final Pattern INJECTED =

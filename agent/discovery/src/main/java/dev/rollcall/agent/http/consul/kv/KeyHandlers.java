@@ -24,6 +24,7 @@ import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.json.JsonArray;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /** Handlers of {@code /v1/kv}. */
@@ -37,9 +38,14 @@ final class KeyHandlers {
     private final BodyMemory memory;
     private final BodyReader bodies;
 
-    KeyHandlers(EtcdClient client, Sessions sessions, QueryRunner queries, BodyMemory memory) {
+    KeyHandlers(
+            EtcdClient client,
+            BooleanSupplier authentication,
+            Sessions sessions,
+            QueryRunner queries,
+            BodyMemory memory) {
         this.client = client;
-        this.keys = new KeyOperations(client);
+        this.keys = new KeyOperations(client, authentication);
         this.sessions = sessions;
         this.queries = queries;
         this.memory = memory;

@@ -1,5 +1,7 @@
 package dev.rollcall.agent.http.consul.kv;
 
+import dev.rollcall.agent.access.Gate;
+import dev.rollcall.agent.access.TokenBackend;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.catalog.Catalog;
@@ -7,7 +9,6 @@ import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.consul.AgentSessions;
 import dev.rollcall.agent.consul.RangeWatches;
 import dev.rollcall.agent.consul.Sessions;
-import dev.rollcall.agent.consul.TokenBackend;
 import dev.rollcall.agent.http.AllowedMethods;
 import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.body.BodyMemory;
@@ -15,6 +16,7 @@ import dev.rollcall.agent.http.consul.common.BlockingQueries;
 import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.common.ConsulErrors;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
+import dev.rollcall.agent.store.TokenFormats;
 import dev.rollcall.registry.table.Lookup;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
@@ -22,8 +24,10 @@ import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Arrays;
+import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Routes of Consul's key-value API, {@code /v1/kv}, and session API, {@code /v1/session}. Keys and sessions are stored in
@@ -39,7 +43,8 @@ public final class KvRoutes {
     private final String datacenter;
     private final BodyMemory memory;
     private final Vertx vertx;
-    private final Backend clients;
+    private final Gate gate;
+    private final Stores stores;
     private final Lookup table;
     private final String node;
     private final AgentSessions agentSessions;
@@ -47,15 +52,23 @@ public final class KvRoutes {
     private final BlockingQueries blockingQueries;
     private final Handlers withoutToken;
 
+    /**
+     * The store with the credentials of its users.
+     *
+     * @param clients for requests with credentials
+     * @param anonymous for requests without
+     * @param readsAreOpen whether {@code anonymous} is {@code --read-user}, which serves the reads of all hosts
+     * @param renewers the users of this agent, to renew its sessions
+     */
+    public record Stores(Backend clients, Backend anonymous, boolean readsAreOpen, List<Backend> renewers) {}
+
     /** The handlers of requests with the same permissions. */
     private record Handlers(KeyHandlers keys, SessionHandlers sessions) {}
 
     /**
      * Creates the routes and begins to renew the sessions of this agent.
      *
-     * @param clients the store, for requests with a token
-     * @param anonymous the store, for requests without a token
-     * @param agent the store, to renew the sessions of this agent
+     * @param stores the store for each kind of caller
      * @param table has the health checks of sessions
      * @param catalog finds the services of these checks
      * @param node name of this agent
@@ -64,9 +77,8 @@ public final class KvRoutes {
      */
     public KvRoutes(
             Vertx vertx,
-            Backend clients,
-            Backend anonymous,
-            Backend agent,
+            Gate gate,
+            Stores stores,
             Lookup table,
             Catalog catalog,
             String node,
@@ -74,30 +86,44 @@ public final class KvRoutes {
             BlockingQueries blockingQueries,
             long valueBytes) {
         this.vertx = vertx;
-        this.clients = clients;
+        this.gate = gate;
+        this.stores = stores;
         this.table = table;
         this.node = node;
         this.datacenter = datacenter;
         this.memory = new BodyMemory(valueBytes);
-        this.agentSessions = new AgentSessions(vertx, new EtcdClient(vertx, agent), table, catalog, node);
+        this.agentSessions = new AgentSessions(
+                vertx,
+                stores.renewers().stream()
+                        .map(user -> new EtcdClient(vertx, user))
+                        .toList(),
+                table,
+                catalog,
+                node);
         this.blockingQueries = blockingQueries;
         this.watches = new RangeWatches(vertx);
-        this.withoutToken = handlers(anonymous, false);
+        this.withoutToken = handlers(stores.anonymous(), null);
     }
 
-    private Handlers handlers(Backend backend, boolean hasToken) {
+    private Handlers handlers(Backend backend, Sessions.@Nullable Creator creator) {
         EtcdClient client = new EtcdClient(vertx, backend);
-        Sessions sessions = new Sessions(client, node, agentSessions, hasToken);
+        Sessions sessions = new Sessions(client, node, agentSessions, creator);
         QueryRunner queries = new QueryRunner(
                 blockingQueries, watches, backend, () -> table.isOutdated() ? Math.max(1, table.ageMs()) : 0);
         return new Handlers(
-                new KeyHandlers(client, sessions, queries, memory),
+                new KeyHandlers(client, gate::isAuthenticationEnabled, sessions, queries, memory),
                 new SessionHandlers(client, sessions, queries, memory));
     }
 
     private Handlers handlers(RoutingContext context) {
-        Caller caller = Caller.ofConsul(context.request());
-        return caller.token() == null ? withoutToken : handlers(new TokenBackend(clients, caller), true);
+        Caller caller = TokenBackend.credentialsOf(gate.caller(context));
+        if (!caller.hasCredentials()) {
+            return withoutToken;
+        }
+        Backend backend = new TokenBackend(stores.clients(), caller);
+        return handlers(
+                backend,
+                new Sessions.Creator(backend, caller.token() == null || TokenFormats.idOf(caller.token()) != null));
     }
 
     /** Returns the memory of values in incomplete requests and unsent responses. */
@@ -132,9 +158,23 @@ public final class KvRoutes {
     }
 
     private void mount(Router router, String path, HttpMethod method, BiConsumer<Handlers, RoutingContext> handler) {
-        Route route = router.route(method, path).failureHandler(context -> ConsulErrors.send(context, MAX_VALUE_BYTES));
-        if (!method.equals(HttpMethod.GET)) {
+        Route route = router.route(method, path).failureHandler(context -> {
+            gate.noteFailure(context);
+            ConsulErrors.send(context, MAX_VALUE_BYTES);
+        });
+        boolean read = method.equals(HttpMethod.GET);
+        if (!read) {
             route.handler(ORIGINS);
+        }
+        if (!read || !stores.readsAreOpen()) {
+            // The store checks credentials itself.
+            route.handler(context -> {
+                if (gate.caller(context).hasCredentials() || gate.actsAsAgent(context)) {
+                    context.next();
+                } else {
+                    gate.identifyWriter(context);
+                }
+            });
         }
         route.handler(CommonParameters::check).handler(context -> {
             CommonParameters.requireDatacenter(context, datacenter);

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.consul.kv;
 
+import dev.rollcall.agent.access.TestGate;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.client.ClientOptions;
@@ -31,6 +32,7 @@ import io.vertx.core.http.RequestOptions;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
@@ -87,7 +89,15 @@ final class KvFixture implements AutoCloseable {
         table.start();
         Await.value(table.ready());
         routes = new KvRoutes(
-                vertx, backend, backend, backend, table, catalog(), NODE, "dc1", blockingQueries, MAX_VALUE_MEMORY);
+                vertx,
+                TestGate.of(vertx, backend),
+                new KvRoutes.Stores(backend, backend, false, List.of(backend)),
+                table,
+                catalog(),
+                NODE,
+                "dc1",
+                blockingQueries,
+                MAX_VALUE_MEMORY);
         Router router = Router.router(vertx);
         routes.mountOn(router);
         server = vertx.createHttpServer().requestHandler(router);

@@ -237,7 +237,7 @@ class SessionsTest {
         agent.routes.close();
         agent.pass((int) Sessions.AGENT_TTL_SECONDS - 2);
         AgentSessions restarted =
-                new AgentSessions(agent.vertx, agent.store, agent.table, agent.catalog(), KvFixture.NODE);
+                new AgentSessions(agent.vertx, List.of(agent.store), agent.table, agent.catalog(), KvFixture.NODE);
         long lease = Await.value(agent.store.get("consul/sessions/" + session))
                 .orElseThrow()
                 .getLease();
@@ -391,7 +391,7 @@ class SessionsTest {
         agent.routes.close();
         check("n1", Status.STARTING);
         AgentSessions restarted =
-                new AgentSessions(agent.vertx, agent.store, agent.table, agent.catalog(), KvFixture.NODE);
+                new AgentSessions(agent.vertx, List.of(agent.store), agent.table, agent.catalog(), KvFixture.NODE);
         Await.until("the session ends", () -> {
             restarted.review();
             return agent.get("/v1/session/info/" + session).text().equals("[]");
@@ -405,7 +405,7 @@ class SessionsTest {
         String session = agent.session("{\"TTL\":\"1h\",\"Checks\":[\"service:t\"]}");
         agent.routes.close();
         check("n1", Status.CRITICAL);
-        AgentSessions other = new AgentSessions(agent.vertx, agent.store, agent.table, agent.catalog(), "n2");
+        AgentSessions other = new AgentSessions(agent.vertx, List.of(agent.store), agent.table, agent.catalog(), "n2");
         // Without its timer, so that no time of grace ends.
         other.close();
         other.adopt(Objects.requireNonNull(Session.decode(

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.consul;
+package dev.rollcall.agent.access;
 
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
@@ -9,12 +9,17 @@ import dev.rollcall.agent.call.StreamSink;
 import io.vertx.core.Future;
 
 /**
- * Sends the calls of a request with the token of its client.
+ * Sends the calls of a request with the credentials of its client.
  *
  * @param backend the store
- * @param caller has a token of the store
+ * @param caller has a token or a certificate
  */
 public record TokenBackend(Backend backend, Caller caller) implements Backend {
+    /** Returns a caller without its address, which is equal for all requests with the same credentials. */
+    public static Caller credentialsOf(Caller caller) {
+        return new Caller(Caller.Kind.CLIENT, "", caller.token(), caller.commonName());
+    }
+
     @Override
     public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
         return backend.unary(method, request, context.withCaller(caller));

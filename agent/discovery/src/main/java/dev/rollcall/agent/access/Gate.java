@@ -1,0 +1,343 @@
+package dev.rollcall.agent.access;
+
+import dev.rollcall.agent.call.Backend;
+import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
+import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.call.StreamCall;
+import dev.rollcall.agent.call.StreamSink;
+import dev.rollcall.agent.http.StoreErrors;
+import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.agent.metrics.Metrics;
+import dev.rollcall.registry.local.RegistrationRefusedException;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.storage.api.EtcdError;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.ext.web.Route;
+import io.vertx.ext.web.RoutingContext;
+import java.util.Collection;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides for each request to discovery who asks, and refuses it with status 401 or 403. The agent writes services as its own
+ * user, so this check is all that stands between a caller and them. Thread-safe.
+ */
+public final class Gate {
+    private static final String FLAG = "--anonymous-hosts";
+
+    private final AccessPolicy policy;
+    private final AgentUsers users;
+    private final Identities identities;
+    private final Refusals refusals;
+
+    public Gate(Vertx vertx, AccessPolicy policy, AgentUsers users, Metrics metrics) {
+        this.policy = policy;
+        this.users = users;
+        this.identities = new Identities(vertx, users);
+        this.refusals = new Refusals(metrics, System::nanoTime);
+        metrics.gauge(
+                "rollcall_access_callers",
+                "Tokens and certificates whose permissions this agent keeps.",
+                identities::size);
+    }
+
+    public boolean isAuthenticationEnabled() {
+        return users.authentication().isEnabled();
+    }
+
+    public Refusals refusals() {
+        return refusals;
+    }
+
+    public Caller caller(RoutingContext context) {
+        return Caller.ofDiscovery(context.request(), policy.userNames());
+    }
+
+    /** Whether a request has no credentials, and acts as the user of this agent. */
+    public boolean actsAsAgent(RoutingContext context) {
+        return !caller(context).hasCredentials() && policy.trusts(context.request());
+    }
+
+    boolean isAgent(Rights rights) {
+        return rights.user().equals(users.name());
+    }
+
+    /** Handler of routes that change something: identifies the caller before the body is read, for {@link Permit#of}. */
+    public void identifyWriter(RoutingContext context) {
+        proceed(context, rights(context, true).map(rights -> new Permit(this, context, rights).attach()));
+    }
+
+    /** Makes a route of lookups identify its caller if they need read permission, for {@link ReadScope#of}. */
+    public Route guardLookups(Route route) {
+        return !policy.readPermission()
+                ? route
+                : route.handler(context ->
+                        proceed(context, rights(context, false).map(rights -> new ReadScope(this, context).attach())));
+    }
+
+    /** Passes a request to its next handler, or fails it. */
+    private static void proceed(RoutingContext context, Future<?> identified) {
+        HttpServerRequest request = context.request();
+        if (!identified.isComplete() && !request.isEnded()) {
+            // The reader of the body resumes it. Without one, the body is dropped.
+            request.pause();
+            context.addHeadersEndHandler(sent -> {
+                if (!request.isEnded()) {
+                    request.resume();
+                }
+            });
+        }
+        identified.onComplete(known -> context.next(), context::fail);
+    }
+
+    /** Fails with a {@link RejectedException} unless the request has valid credentials or needs none. */
+    Future<Rights> rights(RoutingContext context, boolean forChange) {
+        return find(context, forChange)
+                .transform((rights, cause) -> cause == null && rights != Rights.NONE
+                        ? Future.succeededFuture(rights)
+                        : Future.failedFuture(cause == null ? withoutCredentials(context) : failure(context, cause)));
+    }
+
+    private Future<Rights> find(RoutingContext context, boolean forChange) {
+        Caller caller = caller(context);
+        if (caller.hasCredentials() || !policy.trusts(context.request())) {
+            return identities.of(caller, forChange);
+        }
+        // The store checks what the agent writes, and what it holds was read as its user.
+        return users.authentication().isEnabled()
+                ? identities
+                        .ofAgent(false)
+                        .map(rights -> rights == Rights.NONE ? Rights.UNLIMITED : rights)
+                        .otherwise(Rights.UNLIMITED)
+                : Future.succeededFuture(Rights.UNLIMITED);
+    }
+
+    private RejectedException withoutCredentials(RoutingContext context) {
+        if (caller(context).hasCredentials()) {
+            return refuse(
+                    context,
+                    401,
+                    "",
+                    "this agent has no --agent-user, so it cannot ask for the permissions of a certificate: send a token");
+        }
+        return refuse(
+                context,
+                401,
+                "",
+                "authentication is enabled: send a token (Authorization: Bearer, X-Consul-Token) or a client certificate."
+                        + (policy.anonymous() == AccessPolicy.Hosts.NONE
+                                ? " No caller"
+                                : " Only callers on the agent's host")
+                        + " may do without: see " + FLAG);
+    }
+
+    /** Returns the response to an error of the store about the caller. */
+    RejectedException failure(RoutingContext context, Throwable cause) {
+        if (cause instanceof RejectedException rejected) {
+            return rejected;
+        }
+        int status = StoreErrors.status(cause);
+        String name = Objects.toString(caller(context).commonName(), "");
+        if (status == 401 && name.isEmpty()) {
+            return refuse(
+                    context,
+                    401,
+                    "",
+                    "the token is unknown, revoked or expired (" + cause.getMessage()
+                            + "): log in again, or see 'rollcall token create'");
+        }
+        return status == 401 || status == 403
+                ? refuse(
+                        context,
+                        403,
+                        name,
+                        "the store refuses "
+                                + (name.isEmpty() ? "the user" : "the user " + name + " of the certificate") + ": "
+                                + cause.getMessage())
+                : new RejectedException(
+                        503, "the permissions cannot be checked (" + cause.getMessage() + "): try again");
+    }
+
+    RejectedException refuse(RoutingContext context, int status, String user, String reason) {
+        HttpServerRequest request = context.request();
+        refusals.add(
+                status,
+                route(request),
+                String.valueOf(request.remoteAddress()),
+                () -> Future.succeededFuture(user),
+                reason);
+        if (status == 401 && !context.response().headWritten()) {
+            context.response().putHeader("WWW-Authenticate", "Bearer");
+        }
+        return new RejectedException(status, reason);
+    }
+
+    private static String route(HttpServerRequest request) {
+        return request.method() + " " + request.path();
+    }
+
+    /** Fails unless the rights allow an action on all these services. */
+    Future<Void> require(RoutingContext context, Rights rights, Rights.Action action, Collection<String> services) {
+        return rights.select(action, services)
+                .recover(cause -> Future.failedFuture(failure(context, cause)))
+                .compose(allowed -> services.stream()
+                        .filter(allowed.negate())
+                        .findFirst()
+                        .map(service -> Future.<Void>failedFuture(denial(context, rights, action, service)))
+                        .orElseGet(Future::succeededFuture));
+    }
+
+    RejectedException denial(RoutingContext context, Rights rights, Rights.Action action, String service) {
+        String verb = action == Rights.Action.READ ? "read" : "write";
+        return refuse(
+                context,
+                403,
+                rights.user(),
+                "Permission denied: " + (rights.user().isEmpty() ? "the user" : "user " + rights.user()) + " needs "
+                        + verb + " permission on " + InstanceRecord.INSTANCES + service + "/");
+    }
+
+    /**
+     * Checks that the user of this agent may write a service, before any check of it runs. If the store does not respond, its
+     * refusal comes later.
+     */
+    Future<Void> requireRegistrable(String service) {
+        if (!users.authentication().isEnabled()) {
+            return Future.succeededFuture();
+        }
+        return identities
+                .ofAgent(true)
+                .compose(own -> own == Rights.NONE
+                        ? Future.failedFuture(EtcdError.USER_EMPTY.exception())
+                        : own.allows(Rights.Action.WRITE, service))
+                .compose(allowed -> allowed
+                        ? Future.<Void>succeededFuture()
+                        : Future.failedFuture(EtcdError.PERMISSION_DENIED.exception()))
+                .recover(cause -> StoreErrors.isDenied(cause)
+                        ? Future.failedFuture(new RegistrationRefusedException(
+                                service,
+                                RegistrationRefusedException.denial(
+                                        users.name(), service, String.valueOf(cause.getMessage())),
+                                true))
+                        : Future.succeededFuture());
+    }
+
+    /** Returns which services a request may write, and so see the targets and outputs of their checks. Never fails. */
+    public Future<Predicate<String>> owned(RoutingContext context, Collection<String> services) {
+        return find(context, false)
+                .compose(rights -> rights.select(Rights.Action.WRITE, services))
+                .recover(cause -> Future.succeededFuture(service -> false));
+    }
+
+    /** Returns the test of the services that DNS may show; null if it shows all. */
+    public @Nullable Function<String, Future<Boolean>> readableByDns(Vertx vertx) {
+        Context loop = vertx.getOrCreateContext();
+        return !policy.readPermission()
+                ? null
+                : service -> {
+                    Future<Boolean> known = identities.ofReaderAtOnce(service);
+                    if (known != null) {
+                        return known;
+                    }
+                    // The threads of DNS have no timers.
+                    Promise<Boolean> asked = Promise.promise();
+                    loop.runOnContext(task -> identities
+                            .ofReader()
+                            .compose(rights -> rights.allows(Rights.Action.READ, service))
+                            .onComplete(asked));
+                    return asked.future();
+                };
+    }
+
+    /**
+     * Fails unless the caller has the role {@code root}. No host is trusted without credentials. If an agent without a store
+     * has responded, nothing is assumed about authentication, because the store exists.
+     */
+    public Future<Void> requireRoot(RoutingContext context) {
+        return identities
+                .of(caller(context), true)
+                .compose(rights -> {
+                    if (rights == Rights.UNLIMITED && !users.authentication().isKnown() && identities.wasReferred()) {
+                        return Future.failedFuture(EtcdError.NOT_SUPPORTED_FOR_LEARNER.exception());
+                    }
+                    return rights == Rights.NONE
+                            ? Future.failedFuture(
+                                    refuse(
+                                            context,
+                                            401,
+                                            "",
+                                            "authentication is enabled: send the token or the certificate of a user with the role root"))
+                            : rights.isRoot()
+                                    .compose(root -> root
+                                            ? Future.<Void>succeededFuture()
+                                            : Future.failedFuture(refuse(
+                                                    context,
+                                                    403,
+                                                    rights.user(),
+                                                    "only users with the role root may read this")));
+                })
+                .recover(cause -> Future.failedFuture(failure(context, cause)));
+    }
+
+    /** Counts and logs a request whose call the store has refused. */
+    public void noteFailure(RoutingContext context) {
+        Throwable cause = context.failure();
+        if (cause != null && StoreErrors.isDenied(cause)) {
+            note(caller(context), route(context.request()), cause);
+        }
+    }
+
+    private void note(Caller caller, String route, Throwable cause) {
+        refusals.add(
+                StoreErrors.status(cause),
+                route,
+                caller.address(),
+                () -> identities
+                        .of(caller, false)
+                        .map(Rights::user)
+                        .otherwise(Objects.toString(caller.commonName(), "")),
+                String.valueOf(cause.getMessage()));
+    }
+
+    /**
+     * Returns a backend for the etcd API that counts and logs wrong passwords and missing permissions. Missing and expired tokens
+     * are left out, because they precede every login.
+     */
+    public Backend noteFailures(Backend store) {
+        return new Backend() {
+            @Override
+            public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
+                return store.unary(method, request, context).onFailure(cause -> {
+                    if (EtcdError.AUTH_FAILED.matches(cause) || StoreErrors.status(cause) == 403) {
+                        note(context.caller(), method.path(), cause);
+                    }
+                });
+            }
+
+            @Override
+            public StreamCall open(EtcdMethod method, CallContext context, StreamSink sink) {
+                return store.open(method, context, sink);
+            }
+        };
+    }
+
+    /**
+     * Writes as the user of this agent, and as the caller if that user may not.
+     *
+     * @param write gets the backend of each attempt
+     */
+    <T> Future<T> writeFor(RoutingContext context, Function<Backend, Future<T>> write) {
+        Caller caller = caller(context);
+        return write.apply(users.agent())
+                .recover(cause -> caller.hasCredentials() && StoreErrors.isDenied(cause)
+                        ? write.apply(new TokenBackend(users.clients(), caller))
+                        : Future.failedFuture(cause));
+    }
+}

@@ -1,0 +1,262 @@
+package dev.rollcall.agent.access;
+
+import dev.rollcall.agent.call.Backend;
+import dev.rollcall.agent.call.Caller;
+import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.http.StoreErrors;
+import dev.rollcall.agent.store.TokenFormats;
+import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.IdentifyRequest;
+import dev.rollcall.storage.api.IdentifyResponse;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Asks the store for the rights of callers, and keeps them. Lookups use them for a few seconds; changes ask again. While no
+ * member responds, the last rights hold. Refused credentials are not kept, so that they cannot displace valid ones. Thread-safe.
+ */
+final class Identities {
+    static final int MAX_CALLERS = 1_000;
+    static final int MAX_PENDING = 1_000;
+    static final long TIMEOUT_MS = 5_000;
+    /** How long the store may take if there are earlier rights. */
+    static final long FALLBACK_MS = 1_000;
+    /** Older rights are asked for in the background. */
+    static final long CURRENT_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** Older rights are not used before the store was asked. */
+    private static final long USABLE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    private static final int MAX_TOKEN = 4_096;
+    private static final Caller NOBODY = new Caller(Caller.Kind.CLIENT, "", null, null);
+
+    private final Vertx vertx;
+    private final AgentUsers users;
+    private final Map<Object, Known> known = new ConcurrentHashMap<>();
+    private final AtomicInteger pending = new AtomicInteger();
+
+    private volatile boolean referred;
+
+    private enum Own {
+        AGENT,
+        READER
+    }
+
+    /** @param expiresMs end of the token; 0 for none */
+    private record Known(Rights rights, long expiresMs, long askedNanos, AtomicBoolean refreshing) {
+        Known(Rights rights, long expiresMs) {
+            this(rights, expiresMs, System.nanoTime(), new AtomicBoolean());
+        }
+
+        boolean isExpired() {
+            return expiresMs != 0 && expiresMs <= System.currentTimeMillis();
+        }
+    }
+
+    Identities(Vertx vertx, AgentUsers users) {
+        this.vertx = vertx;
+        this.users = users;
+    }
+
+    int size() {
+        return known.size();
+    }
+
+    /** Fails with the error of the store if it refuses the credentials, or cannot be asked. */
+    Future<Rights> of(Caller caller, boolean forChange) {
+        String token = caller.token();
+        // The store would report the rights of any user that such a token names.
+        if (token != null
+                && (token.length() > MAX_TOKEN
+                        || TokenFormats.Forwarded.parse(token) != null
+                        || !isHeaderValue(token))) {
+            return of(NOBODY, forChange)
+                    .compose(anonymous -> anonymous.equals(Rights.UNLIMITED)
+                            ? Future.succeededFuture(anonymous)
+                            : Future.failedFuture(EtcdError.INVALID_AUTH_TOKEN.exception()));
+        }
+        Caller key = TokenBackend.credentialsOf(caller);
+        return of(key, () -> new TokenBackend(users.clients(), key), forChange);
+    }
+
+    private static boolean isHeaderValue(String token) {
+        for (int at = 0; at < token.length(); at++) {
+            if (token.charAt(at) <= ' ' || token.charAt(at) > '~') {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    Future<Rights> ofAgent(boolean forChange) {
+        return of(Own.AGENT, users::agent, forChange);
+    }
+
+    /** Returns the rights of {@code --read-user}; without one, those of a caller without credentials. */
+    Future<Rights> ofReader() {
+        Backend reader = users.reader();
+        return reader == null ? of(NOBODY, false) : of(Own.READER, () -> reader, false);
+    }
+
+    /** Returns whether {@link #ofReader} may read a service, if that needs no call; otherwise null. */
+    @Nullable
+    Future<Boolean> ofReaderAtOnce(String service) {
+        Known last = usable(users.reader() == null ? NOBODY : Own.READER);
+        boolean current = last != null && System.nanoTime() - last.askedNanos() <= CURRENT_NANOS;
+        return last != null && current && last.rights() instanceof GrantedRights granted
+                ? granted.allows(Rights.Action.READ, service)
+                : null;
+    }
+
+    /** Whether an agent without a store has ever refused the question. */
+    boolean wasReferred() {
+        return referred;
+    }
+
+    private Future<Rights> of(Object key, Supplier<Backend> backend, boolean forChange) {
+        Known last = usable(key);
+        long ageNanos = last == null ? Long.MAX_VALUE : System.nanoTime() - last.askedNanos();
+        if (last == null || forChange || ageNanos > USABLE_NANOS) {
+            return refresh(key, backend.get(), last);
+        }
+        if (ageNanos > CURRENT_NANOS && last.refreshing().compareAndSet(false, true)) {
+            var unused = refresh(key, backend.get(), last);
+        }
+        return Future.succeededFuture(last.rights());
+    }
+
+    private @Nullable Known usable(Object key) {
+        Known last = known.get(key);
+        return last == null
+                        || last.isExpired()
+                        || (last.rights() == Rights.UNLIMITED
+                                && users.authentication().isEnabled())
+                ? null
+                : last;
+    }
+
+    private Future<Rights> refresh(Object key, Backend backend, @Nullable Known last) {
+        AuthenticationState state = users.authentication();
+        boolean hasFallback = last != null || !state.isEnabled() || (key == Own.AGENT);
+        Future<Known> asked = pending.incrementAndGet() > MAX_PENDING
+                ? Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception())
+                : ask(key, new EtcdClient(vertx, backend), last);
+        asked.onComplete(now -> {
+            pending.decrementAndGet();
+            if (now.succeeded()) {
+                state.set(now.result().rights() != Rights.UNLIMITED);
+                keep(key, now.result());
+            } else if (StoreErrors.isDenied(now.cause())) {
+                state.set(true);
+                known.remove(key);
+            } else if (EtcdError.NOT_SUPPORTED_FOR_LEARNER.matches(now.cause())
+                    || String.valueOf(now.cause().getMessage()).contains("no voter available")) {
+                referred = true;
+            }
+        });
+        return within(hasFallback ? FALLBACK_MS : TIMEOUT_MS, asked)
+                .map(Known::rights)
+                .recover(cause -> {
+                    Known still = usable(key);
+                    if (StoreErrors.isDenied(cause) || (still == null && state.isEnabled())) {
+                        return key.equals(NOBODY) && state.isKnown()
+                                ? Future.succeededFuture(Rights.NONE)
+                                : Future.failedFuture(cause);
+                    }
+                    Known fallback = still == null
+                            ? new Known(Rights.UNLIMITED, 0)
+                            : new Known(still.rights(), still.expiresMs());
+                    keep(key, fallback);
+                    return Future.succeededFuture(fallback.rights());
+                });
+    }
+
+    /** Limits the time of a call, whose future has no event loop of its own. The result completes on that of the caller. */
+    static <T> Future<T> within(long timeoutMs, Future<T> call) {
+        Context caller = Vertx.currentContext();
+        if (caller == null || call.isComplete()) {
+            return call;
+        }
+        Promise<T> outcome = Promise.promise();
+        long timer = caller.owner().setTimer(timeoutMs, id -> outcome.tryFail(EtcdError.TIMEOUT.exception()));
+        call.onComplete(outcome::tryComplete, outcome::tryFail);
+        return outcome.future().onComplete(ended -> caller.owner().cancelTimer(timer));
+    }
+
+    private void keep(Object key, Known now) {
+        if (known.put(key, now) == null && known.size() > MAX_CALLERS) {
+            known.entrySet().stream()
+                    .filter(entry -> entry.getKey() instanceof Caller)
+                    .min(Comparator.comparingLong(entry -> entry.getValue().askedNanos()))
+                    .ifPresent(oldest -> known.remove(oldest.getKey()));
+        }
+    }
+
+    private Future<Known> ask(Object key, EtcdClient client, @Nullable Known last) {
+        return client.call(EtcdMethod.IDENTIFY, IdentifyRequest.getDefaultInstance(), IdentifyResponse.parser())
+                .map(identity -> new Known(rights(identity), identity.getExpiresMs()))
+                .recover(cause -> cause instanceof EtcdException error && error.code() == GrpcStatus.UNIMPLEMENTED
+                        ? probe(key, client, last).map(rights -> new Known(rights, 0))
+                        : Future.failedFuture(cause));
+    }
+
+    private static Rights rights(IdentifyResponse identity) {
+        return !identity.getEnabled()
+                ? Rights.UNLIMITED
+                : identity.getUser().isEmpty() ? Rights.NONE : GrantedRights.of(identity);
+    }
+
+    /** Asks without credentials first, because etcd refuses an unknown token even while authentication is disabled. */
+    private Future<Rights> probe(Object key, EtcdClient client, @Nullable Known last) {
+        return ProbedRights.read(
+                        new EtcdClient(vertx, new TokenBackend(users.clients(), NOBODY)), InstanceRecord.INSTANCES)
+                .map(Rights.UNLIMITED)
+                .recover(cause ->
+                        !StoreErrors.isDenied(cause) ? Future.failedFuture(cause) : probeUser(key, client, last));
+    }
+
+    private Future<Rights> probeUser(Object key, EtcdClient client, @Nullable Known last) {
+        if (key instanceof Caller caller && caller.token() == null) {
+            return ofCertificate(caller.commonName());
+        }
+        String user = key instanceof Caller caller
+                ? ProbedRights.userOf(caller.token())
+                : key == Own.AGENT ? users.name() : "";
+        Rights rights = last != null && last.rights() instanceof ProbedRights earlier
+                ? earlier
+                : new ProbedRights(client, user);
+        return ProbedRights.read(client, InstanceRecord.INSTANCES)
+                .map(rights)
+                .recover(cause -> EtcdError.PERMISSION_DENIED.matches(cause)
+                        ? Future.succeededFuture(rights)
+                        : Future.failedFuture(cause));
+    }
+
+    /** etcd tells no agent the permissions of another user, but its user root always has all. */
+    private Future<Rights> ofCertificate(@Nullable String name) {
+        if (name == null) {
+            return Future.succeededFuture(Rights.NONE);
+        }
+        if (name.equals("root")) {
+            return Future.succeededFuture(GrantedRights.root(name));
+        }
+        return name.equals(users.name())
+                ? ofAgent(true)
+                : Future.failedFuture(new EtcdException(
+                        GrpcStatus.PERMISSION_DENIED,
+                        "this store does not tell an agent the permissions of a certificate: send a token"));
+    }
+}

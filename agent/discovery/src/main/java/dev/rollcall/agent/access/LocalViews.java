@@ -1,0 +1,55 @@
+package dev.rollcall.agent.access;
+
+import dev.rollcall.registry.check.CheckView;
+import dev.rollcall.registry.local.LocalService;
+import dev.rollcall.registry.local.LocalServices;
+import io.vertx.core.Future;
+import io.vertx.ext.web.RoutingContext;
+import java.util.List;
+
+/** The services of this agent as a request may see them. */
+public final class LocalViews {
+    private LocalViews() {}
+
+    /** Returns those that the request may read. The checks of those that it may not write lack targets, notes and outputs. */
+    public static Future<List<LocalService>> of(RoutingContext context, LocalServices services, Gate gate) {
+        // The caller first: that can show that authentication is enabled, which changes the records.
+        return gate.owned(context, List.of())
+                .compose(identified -> services.list())
+                .compose(all -> ReadScope.of(context).filter(all, LocalViews::name))
+                .compose(readable -> gate.owned(
+                                context, readable.stream().map(LocalViews::name).toList())
+                        .map(owned -> readable.stream()
+                                .map(local -> owned.test(name(local)) ? local : concealed(local))
+                                .toList()));
+    }
+
+    public static String name(LocalService local) {
+        return local.instance().service();
+    }
+
+    private static LocalService concealed(LocalService local) {
+        List<CheckView> checks = local.checks().stream()
+                .map(check -> new CheckView(
+                        check.id(),
+                        new CheckView.Description(check.description().name(), ""),
+                        check.type(),
+                        "",
+                        check.timing(),
+                        check.status(),
+                        check.since(),
+                        "",
+                        null))
+                .toList();
+        return new LocalService(
+                local.instance(),
+                local.addressKnown(),
+                local.configured(),
+                local.maintenance(),
+                local.state(),
+                local.leaseId(),
+                local.ttlRemainingSeconds(),
+                checks,
+                local.refusal());
+    }
+}

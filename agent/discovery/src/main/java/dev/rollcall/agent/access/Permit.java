@@ -1,0 +1,108 @@
+package dev.rollcall.agent.access;
+
+import dev.rollcall.agent.call.Backend;
+import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.registry.local.RegistrationRefusedException;
+import dev.rollcall.registry.model.InstanceRecord;
+import io.vertx.core.Future;
+import io.vertx.ext.web.RoutingContext;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** What the caller of a request may change. Each check fails with a {@link RejectedException}. */
+public final class Permit {
+    private static final String KEY = Permit.class.getName();
+
+    private final Gate gate;
+    private final RoutingContext context;
+    private final Rights rights;
+
+    Permit(Gate gate, RoutingContext context, Rights rights) {
+        this.gate = gate;
+        this.context = context;
+        this.rights = rights;
+    }
+
+    Permit attach() {
+        context.put(KEY, this);
+        return this;
+    }
+
+    /** Returns the permit of a request that has passed {@link Gate#identifyWriter}. */
+    public static Permit of(RoutingContext context) {
+        return Objects.requireNonNull(context.get(KEY), "the route does not identify its caller");
+    }
+
+    /** Returns the name for records and history; empty for the user of this agent. */
+    public String user() {
+        return rights.user().isEmpty() && rights != Rights.UNLIMITED && !gate.actsAsAgent(context)
+                ? "(token)"
+                : rights.user();
+    }
+
+    /** Checks that the caller may write all these services. */
+    public Future<Void> require(Collection<String> services) {
+        return gate.require(context, rights, Rights.Action.WRITE, services);
+    }
+
+    /** Returns the elements whose service the caller may write. Fails if there are some, and it may write none. */
+    public <T> Future<List<T>> requireAny(List<T> elements, Function<T, String> service) {
+        return rights.select(Rights.Action.WRITE, elements.stream().map(service).toList())
+                .recover(cause -> Future.failedFuture(gate.failure(context, cause)))
+                .map(allowed -> {
+                    List<T> own = elements.stream()
+                            .filter(element -> allowed.test(service.apply(element)))
+                            .toList();
+                    if (own.isEmpty() && !elements.isEmpty()) {
+                        throw gate.denial(context, rights, Rights.Action.WRITE, service.apply(elements.get(0)));
+                    }
+                    return own;
+                });
+    }
+
+    /** Whether the caller may write every service that this agent can ever register. */
+    public Future<Boolean> ownsAgent() {
+        return gate.isAgent(rights) || gate.actsAsAgent(context)
+                ? Future.succeededFuture(true)
+                : rights.coversAll(Rights.Action.WRITE)
+                        .recover(cause -> Future.failedFuture(gate.failure(context, cause)));
+    }
+
+    /** Returns the error for a request that needs {@link #ownsAgent}. */
+    public RejectedException notOwnerOfAgent() {
+        return gate.refuse(
+                context,
+                403,
+                rights.user(),
+                "Permission denied: this needs the user of the agent, or write permission on "
+                        + InstanceRecord.INSTANCES);
+    }
+
+    /**
+     * Registers an instance if the caller and the user of this agent may write its service.
+     *
+     * @param registration may fail with {@link RegistrationRefusedException}
+     */
+    public Future<Void> register(String service, Supplier<Future<Void>> registration) {
+        Future<Void> caller = gate.actsAsAgent(context) ? Future.succeededFuture() : require(List.of(service));
+        return caller.compose(owner -> gate.requireRegistrable(service))
+                .compose(permitted -> registration.get())
+                .onSuccess(done -> gate.refusals().registered(service, null))
+                .recover(cause -> {
+                    if (cause instanceof RegistrationRefusedException refused && refused.isDenied()) {
+                        gate.refusals().registered(service, refused.reason());
+                        return Future.failedFuture(
+                                gate.refuse(context, 403, rights.user(), "Permission denied: " + refused.reason()));
+                    }
+                    return Future.failedFuture(cause);
+                });
+    }
+
+    /** See {@link Gate#writeFor}. */
+    public <T> Future<T> write(Function<Backend, Future<T>> write) {
+        return gate.writeFor(context, write);
+    }
+}

@@ -1,0 +1,158 @@
+package dev.rollcall.agent.access;
+
+import com.google.protobuf.ByteString;
+import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.http.StoreErrors;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.storage.api.AuthRoleListRequest;
+import dev.rollcall.storage.api.AuthRoleListResponse;
+import dev.rollcall.storage.api.DeleteRangeRequest;
+import dev.rollcall.storage.api.RangeRequest;
+import dev.rollcall.storage.api.RequestOp;
+import dev.rollcall.storage.api.TxnRequest;
+import dev.rollcall.storage.api.TxnResponse;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonObject;
+import java.util.Base64;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The permissions of a caller at etcd or at an earlier release, which do not list them. Each question is a request without an
+ * effect, which the store refuses or not. While the store is away, the last answers hold.
+ */
+final class ProbedRights implements Rights {
+    private static final int MAX_ANSWERS = 32;
+    private static final int PARALLEL_PROBES = 32;
+
+    private final EtcdClient client;
+    private final String user;
+    private final Map<Question, Answer> answers = new ConcurrentHashMap<>();
+
+    private record Question(Action action, String prefix) {}
+
+    private record Answer(boolean allowed, long nanos) {}
+
+    /** @param client has the credentials of the caller */
+    ProbedRights(EtcdClient client, String user) {
+        this.client = client;
+        this.user = user;
+    }
+
+    /** Returns the user that a JSON Web Token names; empty for another token. The store has to verify it. */
+    static String userOf(@Nullable String token) {
+        String[] parts = token == null ? new String[0] : token.split("\\.", -1);
+        try {
+            return parts.length == 3
+                            && new JsonObject(Buffer.buffer(
+                                                    Base64.getUrlDecoder().decode(parts[1])))
+                                            .getValue("username")
+                                    instanceof String name
+                    ? name
+                    : "";
+        } catch (IllegalArgumentException | DecodeException malformed) {
+            return "";
+        }
+    }
+
+    /** Reads no value, and needs no quorum. */
+    static Future<?> read(EtcdClient client, String prefix) {
+        RangeRequest request = RangeRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8(prefix))
+                .setRangeEnd(ByteString.copyFromUtf8(GrantedRights.end(prefix)))
+                .setSerializable(true)
+                .build();
+        // Both branches are checked, and only the empty one runs.
+        TxnRequest txn = TxnRequest.newBuilder()
+                .addFailure(RequestOp.newBuilder().setRequestRange(request))
+                .build();
+        return client.call(EtcdMethod.TXN, txn, TxnResponse.parser());
+    }
+
+    private Future<?> write(String prefix) {
+        DeleteRangeRequest request = DeleteRangeRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8(prefix))
+                .setRangeEnd(ByteString.copyFromUtf8(GrantedRights.end(prefix)))
+                .build();
+        TxnRequest txn = TxnRequest.newBuilder()
+                .addFailure(RequestOp.newBuilder().setRequestDeleteRange(request))
+                .build();
+        return client.call(EtcdMethod.TXN, txn, TxnResponse.parser());
+    }
+
+    @Override
+    public String user() {
+        return user;
+    }
+
+    @Override
+    public Future<Predicate<String>> select(Action action, Collection<String> services) {
+        List<String> distinct = services.stream().distinct().toList();
+        Future<Boolean> all = distinct.size() > 1 ? coversAll(action) : Future.succeededFuture(false);
+        return all.compose(covered -> covered ? Future.succeededFuture(service -> true) : each(action, distinct));
+    }
+
+    private Future<Predicate<String>> each(Action action, List<String> services) {
+        Set<String> allowed = ConcurrentHashMap.newKeySet();
+        Future<?> asked = Future.succeededFuture();
+        for (int from = 0; from < services.size(); from += PARALLEL_PROBES) {
+            List<String> batch = services.subList(from, Math.min(from + PARALLEL_PROBES, services.size()));
+            asked = asked.compose(previous -> Future.all(batch.stream()
+                    .map(service -> ask(new Question(action, InstanceRecord.INSTANCES + service + "/"))
+                            .map(yes -> yes && allowed.add(service)))
+                    .toList()));
+        }
+        return asked.map(done -> allowed::contains);
+    }
+
+    @Override
+    public Future<Boolean> coversAll(Action action) {
+        return ask(new Question(action, InstanceRecord.INSTANCES));
+    }
+
+    @Override
+    public Future<Boolean> isRoot() {
+        return outcome(
+                client.call(
+                        EtcdMethod.ROLE_LIST, AuthRoleListRequest.getDefaultInstance(), AuthRoleListResponse.parser()),
+                Identities.TIMEOUT_MS);
+    }
+
+    private Future<Boolean> ask(Question question) {
+        Answer known = answers.get(question);
+        boolean read = question.action() == Action.READ;
+        if (known != null && read && System.nanoTime() - known.nanos() < Identities.CURRENT_NANOS) {
+            return Future.succeededFuture(known.allowed());
+        }
+        return outcome(
+                        read ? read(client, question.prefix()) : write(question.prefix()),
+                        known == null ? Identities.TIMEOUT_MS : Identities.FALLBACK_MS)
+                .recover(cause -> known == null ? Future.failedFuture(cause) : Future.succeededFuture(known.allowed()))
+                .onSuccess(allowed -> remember(question, allowed));
+    }
+
+    private void remember(Question question, boolean allowed) {
+        if (answers.size() >= MAX_ANSWERS && !answers.containsKey(question)) {
+            answers.entrySet().stream()
+                    .min(Comparator.comparingLong(entry -> entry.getValue().nanos()))
+                    .ifPresent(oldest -> answers.remove(oldest.getKey()));
+        }
+        answers.put(question, new Answer(allowed, System.nanoTime()));
+    }
+
+    private static Future<Boolean> outcome(Future<?> probe, long timeoutMs) {
+        return Identities.within(timeoutMs, probe)
+                .map(true)
+                .recover(cause ->
+                        StoreErrors.isDenied(cause) ? Future.succeededFuture(false) : Future.failedFuture(cause));
+    }
+}

@@ -1,0 +1,104 @@
+package dev.rollcall.agent.access;
+
+import io.vertx.core.Future;
+import io.vertx.ext.web.RoutingContext;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The services that a request may read. Each call uses the current rights, because a request can last for hours. Failures are
+ * {@link RejectedException}s.
+ */
+public final class ReadScope {
+    private static final String KEY = ReadScope.class.getName();
+    private static final long RECHECK_MS = 1_000;
+
+    private final @Nullable Gate gate;
+    private final RoutingContext context;
+
+    /** @param gate null if lookups are open */
+    ReadScope(@Nullable Gate gate, RoutingContext context) {
+        this.gate = gate;
+        this.context = context;
+    }
+
+    ReadScope attach() {
+        context.put(KEY, this);
+        return this;
+    }
+
+    /** Returns the scope of a request to a route of {@link Gate#guardLookups}. */
+    public static ReadScope of(RoutingContext context) {
+        ReadScope scope = context.get(KEY);
+        return scope == null ? new ReadScope(null, context) : scope;
+    }
+
+    /** Whether lookups need no permission. */
+    public boolean isOpen() {
+        return gate == null;
+    }
+
+    /** Reads a service if the request may. */
+    public <T> Future<T> read(String service, Supplier<Future<T>> read) {
+        Gate restricting = gate;
+        return restricting == null
+                ? read.get()
+                : restricting
+                        .rights(context, false)
+                        .compose(rights -> restricting.require(context, rights, Rights.Action.READ, List.of(service)))
+                        .compose(permitted -> read.get());
+    }
+
+    /** Fails unless the request may read a service. */
+    public Future<Void> require(String service) {
+        return read(service, Future::succeededFuture);
+    }
+
+    public Future<Boolean> allows(String service) {
+        return ask(rights -> rights.allows(Rights.Action.READ, service));
+    }
+
+    public Future<Boolean> coversAll() {
+        return ask(rights -> rights.coversAll(Rights.Action.READ));
+    }
+
+    /** Returns the elements whose service the request may read; the same list if it may read all services. */
+    public <T> Future<List<T>> filter(List<T> elements, Function<T, String> service) {
+        return coversAll()
+                .compose(all -> all
+                        ? Future.succeededFuture(elements)
+                        : ask(rights -> rights.select(
+                                        Rights.Action.READ,
+                                        elements.stream().map(service).toList()))
+                                .map(allowed -> elements.stream()
+                                        .filter(element -> allowed.test(service.apply(element)))
+                                        .toList()));
+    }
+
+    private <T> Future<T> ask(Function<Rights, Future<T>> question) {
+        Gate restricting = gate;
+        return restricting == null
+                ? question.apply(Rights.UNLIMITED)
+                : restricting
+                        .rights(context, false)
+                        .compose(question)
+                        .recover(cause -> Future.failedFuture(restricting.failure(context, cause)));
+    }
+
+    /**
+     * Repeats a check until the response ends, so that a revoked permission ends an open request too.
+     *
+     * @param revoked runs once, if the check fails
+     */
+    public void recheck(Supplier<Future<?>> check, Runnable revoked) {
+        if (gate != null) {
+            context.vertx().setTimer(RECHECK_MS, id -> {
+                if (!context.response().ended() && !context.response().closed()) {
+                    check.get().onComplete(valid -> recheck(check, revoked), cause -> revoked.run());
+                }
+            });
+        }
+    }
+}

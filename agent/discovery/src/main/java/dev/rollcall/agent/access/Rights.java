@@ -1,0 +1,37 @@
+package dev.rollcall.agent.access;
+
+import dev.rollcall.storage.api.IdentifyResponse;
+import io.vertx.core.Future;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.Predicate;
+
+/** What one caller may do with services. A service has the permissions of its keys, {@code rollcall/instances/NAME/}. Thread-safe. */
+public interface Rights {
+    /** Those of every caller while authentication is disabled. */
+    Rights UNLIMITED = GrantedRights.root("");
+
+    /** Those of a caller without credentials. */
+    Rights NONE = GrantedRights.of(IdentifyResponse.getDefaultInstance());
+
+    /** A kind of permission. */
+    enum Action {
+        READ,
+        WRITE
+    }
+
+    /** Returns the name of the user; empty if there is none, or if etcd does not tell it. */
+    String user();
+
+    /** Returns a test of these services. Only etcd has to be asked, so that the future is usually complete. */
+    Future<Predicate<String>> select(Action action, Collection<String> services);
+
+    /** Whether the permission covers all services, future ones included. */
+    Future<Boolean> coversAll(Action action);
+
+    Future<Boolean> isRoot();
+
+    default Future<Boolean> allows(Action action, String service) {
+        return select(action, List.of(service)).map(allowed -> allowed.test(service));
+    }
+}

@@ -1,0 +1,79 @@
+package dev.rollcall.agent.consul;
+
+import dev.rollcall.agent.call.Backend;
+import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.EtcdException;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The users as which an agent renews and ends sessions: the creator while the agent has its credentials, then the agent's own
+ * users. Sessions of one creator share a stream. Thread-safe.
+ */
+final class SessionUsers {
+    private final Vertx vertx;
+    private final List<EtcdClient> own;
+    private final Map<Backend, Shared> creators = new HashMap<>();
+
+    private static final class Shared {
+        final EtcdClient client;
+        int sessions;
+
+        Shared(EtcdClient client) {
+            this.client = client;
+        }
+    }
+
+    SessionUsers(Vertx vertx, List<EtcdClient> own) {
+        this.vertx = vertx;
+        this.own = own;
+    }
+
+    List<EtcdClient> own() {
+        return own;
+    }
+
+    /** Returns the users for a session, until {@link #release}. */
+    synchronized List<EtcdClient> acquire(@Nullable Backend creator) {
+        if (creator == null) {
+            return own;
+        }
+        Shared shared = creators.computeIfAbsent(creator, backend -> new Shared(new EtcdClient(vertx, backend)));
+        shared.sessions++;
+        return Stream.concat(Stream.of(shared.client), own.stream()).toList();
+    }
+
+    synchronized void release(@Nullable Backend creator) {
+        Shared shared = creator == null ? null : creators.get(creator);
+        if (shared != null && --shared.sessions == 0) {
+            creators.remove(creator);
+            var unused = shared.client.close();
+        }
+    }
+
+    /** Runs an operation as the first user that the store does not refuse. */
+    static <T> Future<T> asAny(List<EtcdClient> users, Function<EtcdClient, Future<T>> operation) {
+        return operation
+                .apply(users.get(0))
+                .recover(cause -> users.size() > 1 && isDenied(cause)
+                        ? asAny(users.subList(1, users.size()), operation)
+                        : Future.failedFuture(cause));
+    }
+
+    static boolean isDenied(Throwable cause) {
+        return EtcdError.AUTH_FAILED.matches(cause)
+                || EtcdError.USER_EMPTY.matches(cause)
+                || EtcdError.AUTH_OLD_REVISION.matches(cause)
+                || (cause instanceof EtcdException error
+                        && (error.code() == GrpcStatus.PERMISSION_DENIED
+                                || error.code() == GrpcStatus.UNAUTHENTICATED));
+    }
+}

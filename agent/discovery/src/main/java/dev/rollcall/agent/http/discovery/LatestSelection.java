@@ -1,0 +1,41 @@
+package dev.rollcall.agent.http.discovery;
+
+import dev.rollcall.agent.access.ReadScope;
+import dev.rollcall.agent.catalog.Catalog;
+import dev.rollcall.agent.catalog.Selection;
+import io.vertx.core.Future;
+import io.vertx.ext.web.RoutingContext;
+import java.util.function.Consumer;
+
+/** Passes on the services that an event stream may show, in the order of their versions. Confined to the event loop of its request. */
+final class LatestSelection {
+    private final RoutingContext context;
+    private final Catalog catalog;
+    private final Consumer<Selection> listener;
+    private Future<?> running = Future.succeededFuture();
+    private boolean outdated;
+
+    LatestSelection(RoutingContext context, Catalog catalog, Consumer<Selection> listener) {
+        this.context = context;
+        this.catalog = catalog;
+        this.listener = listener;
+    }
+
+    /** Reads the services and the permissions again. Fails if the caller is refused. */
+    Future<?> update() {
+        outdated = !running.isComplete();
+        if (outdated) {
+            return running;
+        }
+        Future<Selection> all = catalog.all();
+        // Before the first list there is nothing to show.
+        running = all.succeeded() && !all.result().paged()
+                ? all.result().readable(context).onSuccess(listener::accept)
+                : ReadScope.of(context).coversAll();
+        return running.onSuccess(done -> {
+            if (outdated) {
+                var unused = update();
+            }
+        });
+    }
+}
