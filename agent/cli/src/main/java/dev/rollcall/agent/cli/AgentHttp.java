@@ -38,10 +38,12 @@ final class AgentHttp {
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
 
     private final List<Endpoint> endpoints;
+    private final @Nullable String token;
     /** Null for the defaults of the JVM. */
     private final @Nullable SSLSocketFactory sockets;
 
-    AgentHttp(List<Endpoint> endpoints, @Nullable TlsCredentials tls) {
+    AgentHttp(List<Endpoint> endpoints, @Nullable TlsCredentials tls, @Nullable String token) {
+        this.token = token;
         this.endpoints = endpoints;
         this.sockets = tls == null ? null : tls.clientContext().getSocketFactory();
     }
@@ -104,9 +106,18 @@ final class AgentHttp {
                 if (succeeded(status) && hasField(body, field)) {
                     return new Lookup(body, connection.getHeaderFieldLong("Age", 0));
                 }
+                if (status == 401) {
+                    // The JDK drops the body of this status if it has streamed the request.
+                    throw new CommandException(
+                            endpoint + " returned 401: "
+                                    + (!body.isEmpty() && token != null
+                                            ? detail(body)
+                                            : token != null
+                                                    ? "the token is unknown, revoked or expired"
+                                                    : "authentication is enabled: give --user, --token or --cert, or run this command on the agent's host (see --anonymous-hosts)"));
+                }
                 // A proxy in front of an agent responds with 502 to 504.
-                String problem =
-                        status >= 502 && status <= 504 ? null : Diagnosis.whyNoAgent(api(null), endpoint, false);
+                String problem = status >= 502 && status <= 504 ? null : Diagnosis.whyNoAgent(api(), endpoint, false);
                 if (problem == null && status == 404 && body.startsWith("<html>")) {
                     problem = endpoint + " serves only metrics and probes: name the client port with --endpoints";
                 }
@@ -115,7 +126,7 @@ final class AgentHttp {
                 }
                 problems.add(problem);
             } catch (IOException e) {
-                String problem = isSilence(e) ? null : Diagnosis.whyNoAgent(api(null), endpoint, false);
+                String problem = isSilence(e) ? null : Diagnosis.whyNoAgent(api(), endpoint, false);
                 if (problem != null) {
                     problems.add(problem);
                 } else if (connected) {
@@ -151,19 +162,13 @@ final class AgentHttp {
                 || e instanceof SocketTimeoutException;
     }
 
-    /**
-     * Requests to agents that may be down, with a short timeout for the connection.
-     *
-     * @param token of a user; null for none
-     */
-    AgentApi api(@Nullable String token) {
+    /** Requests to agents that may be down, with a short timeout for the connection. */
+    AgentApi api() {
         return (endpoint, path) -> {
             try {
                 HttpURLConnection connection = open(endpoint, path, READ_TIMEOUT);
                 connection.setConnectTimeout((int) PROBE_TIMEOUT.toMillis());
-                if (token != null) {
-                    connection.setRequestProperty("Authorization", token);
-                }
+
                 int status = connection.getResponseCode();
                 return new AgentApi.Response(status, body(connection, status), connection.getDate());
             } catch (IOException e) {
@@ -192,6 +197,9 @@ final class AgentHttp {
         connection.setReadTimeout((int) timeout.toMillis());
         connection.setInstanceFollowRedirects(false);
         connection.setRequestProperty("Accept", "application/json");
+        if (token != null) {
+            connection.setRequestProperty("Authorization", "Bearer " + token);
+        }
         return connection;
     }
 

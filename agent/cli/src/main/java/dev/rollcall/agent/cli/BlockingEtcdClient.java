@@ -5,6 +5,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
@@ -14,6 +15,8 @@ import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.Upstream;
 import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.storage.api.AuthenticateRequest;
+import dev.rollcall.storage.api.AuthenticateResponse;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.StatusRequest;
@@ -55,10 +58,12 @@ final class BlockingEtcdClient implements AutoCloseable {
                     new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false)));
     private final Context loop = vertx.getOrCreateContext();
     private final Upstream upstream;
+    private final Caller caller;
     private final List<Endpoint> endpoints;
     private final @Nullable TlsCredentials tls;
 
-    BlockingEtcdClient(List<Endpoint> endpoints, @Nullable TlsCredentials tls) {
+    BlockingEtcdClient(List<Endpoint> endpoints, @Nullable TlsCredentials tls, @Nullable String token) {
+        this.caller = Caller.AGENT.withToken(token);
         upstream = new Upstream(vertx, endpoints, OPTIONS.withTls(tls), new Random());
         this.endpoints = endpoints;
         this.tls = tls;
@@ -67,6 +72,26 @@ final class BlockingEtcdClient implements AutoCloseable {
     /** Sends a request to any available endpoint. */
     <T extends Message> T call(EtcdMethod method, Message request, Parser<T> parser) {
         return await(start(upstream, method, request, parser).recover(failure -> explain(failure, endpoints)));
+    }
+
+    /** Like {@link #call}, but returns null for this error. */
+    <T extends Message> @Nullable T callUnless(
+            EtcdError expected, EtcdMethod method, Message request, Parser<T> parser) {
+        return await(start(upstream, method, request, parser)
+                .recover(
+                        failure -> expected.matches(failure) ? Future.succeededFuture() : explain(failure, endpoints)));
+    }
+
+    /** Returns a token; null if authentication is disabled. */
+    @Nullable
+    String logIn(CredentialOptions.Login login) {
+        AuthenticateRequest request = AuthenticateRequest.newBuilder()
+                .setName(login.user())
+                .setPassword(login.password())
+                .build();
+        AuthenticateResponse response =
+                callUnless(EtcdError.AUTH_NOT_ENABLED, EtcdMethod.AUTHENTICATE, request, AuthenticateResponse.parser());
+        return response == null ? null : response.getToken();
     }
 
     /** Sends a request to one endpoint, without failover. */
@@ -100,7 +125,7 @@ final class BlockingEtcdClient implements AutoCloseable {
     /** Opens a stream and sends its first message. The sink is called on one event loop. */
     void open(EtcdMethod method, Message first, StreamSink sink) {
         loop.runOnContext(ignored -> {
-            StreamCall call = upstream.open(method, CallContext.INTERNAL, new ExplainingSink(sink));
+            StreamCall call = upstream.open(method, CallContext.INTERNAL.withCaller(caller), new ExplainingSink(sink));
             call.message(first.toByteArray());
         });
     }
@@ -135,10 +160,16 @@ final class BlockingEtcdClient implements AutoCloseable {
             return Future.failedFuture(failure);
         }
         if (EtcdError.USER_EMPTY.matches(error)) {
+            return Future.failedFuture(
+                    new EtcdException(
+                            error.code(),
+                            error.text()
+                                    + ": authentication is enabled: give --user, --token, or the certificate of a user with --cert and --key"));
+        }
+        if (error.code() == GrpcStatus.UNIMPLEMENTED && error.text().contains("rollcallpb")) {
             return Future.failedFuture(new EtcdException(
                     error.code(),
-                    error.text() + ": authentication is enabled: give the certificate of a user with --cert and --key,"
-                            + " and a voter with --endpoints, or use etcdctl --user"));
+                    "this store has no long-lived tokens: they need voters of this version of Rollcall, not etcd"));
         }
         boolean foreign = EtcdError.of(error) == null;
         List<Endpoint> doubtful = tried.stream()
@@ -148,7 +179,8 @@ final class BlockingEtcdClient implements AutoCloseable {
         return loop.executeBlocking(
                 () -> {
                     String problems = doubtful.stream()
-                            .map(endpoint -> Diagnosis.whyNoAgent(new AgentHttp(tried, tls).api(null), endpoint, true))
+                            .map(endpoint ->
+                                    Diagnosis.whyNoAgent(new AgentHttp(tried, tls, null).api(), endpoint, true))
                             .filter(Objects::nonNull)
                             .collect(Collectors.joining("; "));
                     throw problems.isEmpty() ? error : new EtcdException(error.code(), problems);
@@ -168,7 +200,7 @@ final class BlockingEtcdClient implements AutoCloseable {
     private <T extends Message> Future<T> start(Backend backend, EtcdMethod method, Message request, Parser<T> parser) {
         Promise<T> response = Promise.promise();
         loop.runOnContext(
-                ignored -> backend.unary(method, request.toByteArray(), CallContext.internal(false, TIMEOUT_MS))
+                ignored -> backend.unary(method, request.toByteArray(), new CallContext(caller, false, TIMEOUT_MS))
                         .compose(bytes -> parse(parser, bytes))
                         .onComplete(response));
         return response.future();

@@ -12,6 +12,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -35,7 +36,7 @@ final class CertsCommand implements Runnable {
     @Command(
             name = "init",
             description = {
-                "Creates certificates for the client port, the peer port and clients, and two certificate authorities: one for"
+                "Creates certificates for the client port, the peer port, client agents and users, and two certificate authorities: one for"
                         + " members only, so that no client can join the cluster.",
                 "If the directory contains the authorities, those issue new certificates, which running agents use"
                         + " without a restart."
@@ -63,6 +64,14 @@ final class CertsCommand implements Runnable {
         private List<String> hosts = new ArrayList<>();
 
         @Option(
+                names = "--agent-hosts",
+                paramLabel = "HOST,..",
+                split = ",",
+                hideParamSyntax = true,
+                description = "names and IP addresses at which other hosts call client agents (default: none)")
+        private List<String> agentHosts = new ArrayList<>();
+
+        @Option(
                 names = "--users",
                 paramLabel = "NAME,..",
                 split = ",",
@@ -85,7 +94,8 @@ final class CertsCommand implements Runnable {
 
         @Override
         public Integer call() {
-            for (String host : hosts) {
+            for (String host :
+                    Stream.concat(hosts.stream(), agentHosts.stream()).toList()) {
                 check(
                         host,
                         "[A-Za-z0-9*._-]+|([0-9a-fA-F]*:){2,}[0-9a-fA-F.]*",
@@ -109,6 +119,11 @@ final class CertsCommand implements Runnable {
                 // Members are also clients of each other's client port.
                 print(certificates.issue("server", null, Use.PEER, List.copyOf(names), validity), "client port");
                 print(peers.issue("peer", null, Use.PEER, List.copyOf(names), validity), "peer port");
+                Set<String> ofAgents = new LinkedHashSet<>(agentHosts);
+                ofAgents.addAll(LOCAL);
+                print(
+                        certificates.issue("agent", null, Use.PEER, List.copyOf(ofAgents), validity),
+                        "client agents, which need only these and ca.crt");
                 for (String user : users) {
                     print(certificates.issue("client-" + user, user, Use.CLIENT, List.of(), validity), "user " + user);
                 }

@@ -37,6 +37,8 @@ import picocli.CommandLine.Model.OptionSpec;
             SupportBundleCommand.class,
             SnapshotCommand.class,
             CertsCommand.class,
+            AuthCommand.class,
+            TokenCommand.class,
             KvCommand.class
         })
 public final class Commands implements ToolProvider {
@@ -52,7 +54,9 @@ public final class Commands implements ToolProvider {
             "--key",
             "--insecure-skip-tls-verify",
             "--insecure-transport",
-            "--user");
+            "--user",
+            "--password",
+            "--token");
 
     private static final String BENCH = "bench";
 

@@ -51,7 +51,7 @@ final class DoctorCommand extends RemoteCommand {
     }
 
     private List<CheckOutcome> examine() {
-        AgentApi api = agentHttp().api(null);
+        AgentApi api = agentHttp().api();
         List<CheckOutcome> checks = checks(api);
         if (checks.stream().noneMatch(CheckOutcome::mayBeTransient)) {
             return checks;

@@ -46,7 +46,7 @@ final class DrainCommand extends RemoteCommand {
         if (undo) {
             request.put("undo", true);
         }
-        String body = new AgentHttp(endpoints, tls())
+        String body = agentHttp()
                 .post(
                         "/v1/agent/drain" + (wait ? "?wait=true" : ""),
                         request.encode(),

@@ -131,6 +131,10 @@ final class HistoryCommand extends RemoteCommand {
         if (service.isEmpty()) {
             headings.add(1, "SERVICE");
         }
+        boolean users = events.stream().anyMatch(event -> event.containsKey("user"));
+        if (users) {
+            headings.add(headings.size() - 1, "USER");
+        }
         Table table = new Table(headings.toArray(String[]::new));
         for (JsonObject event : events) {
             List<@Nullable Object> cells = new ArrayList<>();
@@ -141,6 +145,9 @@ final class HistoryCommand extends RemoteCommand {
             cells.add(event.getString("instance"));
             cells.add(event.getString("event"));
             cells.add(event.getString("agent"));
+            if (users) {
+                cells.add(event.getString("user", ""));
+            }
             cells.add(reason(event));
             table.row(cells.toArray());
         }

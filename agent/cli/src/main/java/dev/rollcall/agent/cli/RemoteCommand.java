@@ -6,6 +6,8 @@ import com.google.protobuf.Parser;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.net.text.PlainText;
+import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.json.JsonObject;
 import java.io.PrintWriter;
 import java.util.List;
@@ -17,7 +19,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Base class of commands that connect to an agent: endpoints, certificates and output format. */
+/** Base class of commands that connect to an agent: endpoints, credentials and output format. */
 public abstract class RemoteCommand implements Callable<Integer> {
     /** Output format. */
     enum Format {
@@ -44,6 +46,47 @@ public abstract class RemoteCommand implements Callable<Integer> {
     @Mixin
     private TlsOptions tls = new TlsOptions();
 
+    @Mixin
+    private CredentialOptions credentials = new CredentialOptions();
+
+    private CredentialOptions.@Nullable Login login;
+    private boolean loggedIn;
+    private @Nullable String token;
+
+    /** The user of a command that was given none; null for none. */
+    CredentialOptions.@Nullable Login defaultLogin() {
+        return null;
+    }
+
+    /** Returns the token of the user, after a login if need be; null without credentials or without authentication. */
+    protected final @Nullable String token() {
+        if (!loggedIn) {
+            try {
+                String given = credentials.token();
+                login = login != null || given != null ? login : credentials.login();
+                token = given != null ? given : logIn(login == null ? defaultLogin() : login);
+                loggedIn = true;
+            } catch (IllegalArgumentException e) {
+                throw usage(String.valueOf(e.getMessage()));
+            }
+        }
+        return token;
+    }
+
+    /** A JSON Web Token ends with each change of users or roles. */
+    final void logInAgainIfEnded() {
+        loggedIn &= token == null || token.chars().filter(c -> c == '.').count() != 2;
+    }
+
+    private @Nullable String logIn(CredentialOptions.@Nullable Login user) {
+        if (user == null) {
+            return null;
+        }
+        try (BlockingEtcdClient calls = new BlockingEtcdClient(endpoints(), tls(), null)) {
+            return calls.logIn(user);
+        }
+    }
+
     /** The endpoints. An invalid one is a usage error. */
     protected final List<Endpoint> endpoints() {
         try {
@@ -58,12 +101,23 @@ public abstract class RemoteCommand implements Callable<Integer> {
         return tls.credentials();
     }
 
+    /** A login needs a quorum, but many requests over HTTP need neither. */
     final AgentHttp agentHttp() {
-        return new AgentHttp(endpoints(), tls());
+        try {
+            return new AgentHttp(endpoints(), tls(), token());
+        } catch (CommandException e) {
+            if (login == null || String.valueOf(e.getMessage()).contains(EtcdError.AUTH_FAILED.text())) {
+                throw e;
+            }
+            err().println("rollcall: continuing without the user "
+                    + PlainText.escape(login.user() + ": " + e.getMessage()));
+            loggedIn = true;
+            return new AgentHttp(endpoints(), tls(), null);
+        }
     }
 
     final BlockingEtcdClient etcdClient() {
-        return new BlockingEtcdClient(endpoints(), tls());
+        return new BlockingEtcdClient(endpoints(), tls(), token());
     }
 
     /** Sends one request of the etcd API, on a connection of its own. */

@@ -21,7 +21,7 @@ final class StatusCommand extends RemoteCommand {
     public Integer call() {
         JsonArray rows = new JsonArray();
         boolean healthy = true;
-        AgentApi http = agentHttp().api(null);
+        AgentApi http = agentHttp().api();
         try (BlockingEtcdClient calls = etcdClient()) {
             Map<Endpoint, Future<StatusResponse>> responses = new LinkedHashMap<>();
             for (Endpoint endpoint : endpoints()) {

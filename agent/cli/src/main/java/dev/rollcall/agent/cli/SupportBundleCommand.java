@@ -1,11 +1,8 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.cli.doctor.AgentApi;
 import dev.rollcall.agent.cli.doctor.Diagnosis;
 import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.storage.api.AuthenticateRequest;
-import dev.rollcall.storage.api.AuthenticateResponse;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -25,9 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -61,20 +56,12 @@ final class SupportBundleCommand extends RemoteCommand {
             description = "file to write, which must not exist (default: rollcall-TIME.zip)")
     private Path file = Path.of("rollcall-" + TIME.format(ZonedDateTime.now(ZoneOffset.UTC)) + ".zip");
 
-    @Option(
-            names = "--user",
-            paramLabel = "NAME:PASSWORD",
-            description =
-                    "user with the role root, for flags, threads and logs while authentication is enabled (default:"
-                            + " $ROLLCALL_USER, else $ETCDCTL_USER)")
-    private @Nullable String user;
-
     private int complete;
     private boolean unauthorized;
 
     @Override
     public Integer call() {
-        AgentApi api = agentHttp().api(user == null ? null : logIn(user));
+        AgentApi api = agentHttp().api();
         Diagnosis diagnosis;
         try (FileChannel out = FileChannel.open(
                         file,
@@ -145,21 +132,5 @@ final class SupportBundleCommand extends RemoteCommand {
         zip.putNextEntry(new ZipEntry(name));
         zip.write(content.getBytes(StandardCharsets.UTF_8));
         zip.closeEntry();
-    }
-
-    /** Returns a token of the user. */
-    private String logIn(String nameAndPassword) {
-        String[] parts = nameAndPassword.split(":", 2);
-        if (parts.length < 2) {
-            throw usage("--user needs a name and a password: set ROLLCALL_USER=NAME:PASSWORD");
-        }
-        AuthenticateRequest request = AuthenticateRequest.newBuilder()
-                .setName(parts[0])
-                .setPassword(parts[1])
-                .build();
-        try (BlockingEtcdClient calls = etcdClient()) {
-            return calls.call(EtcdMethod.AUTHENTICATE, request, AuthenticateResponse.parser())
-                    .getToken();
-        }
     }
 }

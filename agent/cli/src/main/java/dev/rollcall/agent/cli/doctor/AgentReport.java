@@ -2,6 +2,7 @@ package dev.rollcall.agent.cli.doctor;
 
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.storage.api.EtcdError;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -21,7 +22,17 @@ record AgentReport(
         @Nullable Unready unready,
         String version,
         MetricSamples metrics,
-        @Nullable ClockOffset clock) {
+        @Nullable ClockOffset clock,
+        List<CheckOutcome.Finding> refusals) {
+    AgentReport(
+            @Nullable Failure failure,
+            @Nullable Unready unready,
+            String version,
+            MetricSamples metrics,
+            @Nullable ClockOffset clock) {
+        this(failure, unready, version, metrics, clock, List.of());
+    }
+
     static final String ETCD = "etcd ";
 
     /** The causes of failures that need different advice. */

@@ -23,6 +23,7 @@ import java.util.concurrent.Executors;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -229,7 +230,8 @@ final class Collector {
                     unready == null && leader ? withoutServices(endpoint, samples) : unready,
                     Builds.name(api.get(endpoint, "/version"), samples),
                     samples,
-                    clock);
+                    clock,
+                    refusals(endpoint));
         } catch (IOException e) {
             return unreachable(endpoint, e);
         }
@@ -253,7 +255,31 @@ final class Collector {
                 : new AgentReport.Unready(
                         "it has not loaded the services",
                         false,
-                        "its log says why; with authentication, its --read-user must be able to read rollcall/");
+                        "its log says why; with authentication, its --agent-user must be able to read rollcall/");
+    }
+
+    /** Returns the services that an agent could not register. Each problem lacks its subject. */
+    private List<CheckOutcome.Finding> refusals(Endpoint endpoint) throws IOException {
+        AgentApi.Response response = api.get(endpoint, "/v1/agent");
+        if (response.status() == 401) {
+            return List.of(new CheckOutcome.Finding(
+                    "shows its services to users only, so they were not examined",
+                    "give a valid --user, --token or --cert"));
+        }
+        try {
+            JsonObject agent = response.ok() ? new JsonObject(response.body()) : new JsonObject();
+            return Stream.concat(objects(agent, "services").stream(), objects(agent, "refusals").stream())
+                    .filter(service -> service.getValue("refusal") != null)
+                    .map(service -> new CheckOutcome.Finding(
+                            "could not register " + service.getValue("service")
+                                    + (service.containsKey("time") ? " at " + service.getValue("time") : ""),
+                            String.valueOf(service.getValue("refusal"))))
+                    .distinct()
+                    .limit(EXPLAINED_SERVICES)
+                    .toList();
+        } catch (DecodeException | ClassCastException otherProgram) {
+            return List.of();
+        }
     }
 
     private static AgentReport unreachable(Endpoint endpoint, IOException failure) {

@@ -113,6 +113,10 @@ final class ServiceChecks {
             }
         }
         List<Finding> findings = new ArrayList<>();
+        report.agents()
+                .forEach((name, agent) -> agent.refusals()
+                        .forEach(refusal ->
+                                findings.add(new Finding(name + " " + refusal.problem(), refusal.action()))));
         removals.forEach((service, instances) -> {
             List<List<JsonObject>> repeated = instances.values().stream()
                     .filter(events -> events.size() > MAX_REMOVALS)

@@ -1,0 +1,199 @@
+package dev.rollcall.agent.cli;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Empty;
+import com.google.protobuf.Message;
+import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.store.TokenFormats;
+import dev.rollcall.storage.api.AuthEnableRequest;
+import dev.rollcall.storage.api.AuthRoleAddRequest;
+import dev.rollcall.storage.api.AuthRoleGrantPermissionRequest;
+import dev.rollcall.storage.api.AuthUserAddRequest;
+import dev.rollcall.storage.api.AuthUserGetRequest;
+import dev.rollcall.storage.api.AuthUserGrantRoleRequest;
+import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.Permission;
+import io.vertx.core.json.JsonObject;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "auth",
+        description =
+                "Sets up authentication, so that only the owner of a service can change it. etcdctl manages further users and roles.",
+        subcommands = {AuthCommand.Init.class, AuthCommand.GrantService.class},
+        footer = {"", "Example: rollcall auth init && rollcall auth grant-service payments"})
+final class AuthCommand implements Runnable {
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Override
+    public void run() {
+        throw new ParameterException(spec.commandLine(), "Missing subcommand: init or grant-service");
+    }
+
+    /** Creates users and roles. What exists stays, so that a command can be repeated after a failure. */
+    private abstract static class Change extends RootCommand {
+        private final List<String> lines = new ArrayList<>();
+        private final JsonObject passwordFiles = new JsonObject();
+
+        /** Sends a request, and returns false for this error. */
+        final boolean apply(EtcdError harmless, EtcdMethod method, Message request) {
+
+            try (BlockingEtcdClient calls = etcdClient()) {
+                return calls.callUnless(harmless, method, request, Empty.parser()) != null;
+            } finally {
+                logInAgainIfEnded();
+            }
+        }
+
+        final void user(String name, String role) {
+            Path file = passwordFile(name);
+            if (apply(
+                    EtcdError.USER_NOT_FOUND,
+                    EtcdMethod.USER_GET,
+                    AuthUserGetRequest.newBuilder().setName(name).build())) {
+                lines.add("user " + name + " exists: its password is unchanged");
+            } else {
+                apply(
+                        EtcdError.USER_EXISTS,
+                        EtcdMethod.USER_ADD,
+                        AuthUserAddRequest.newBuilder()
+                                .setName(name)
+                                .setPassword(PasswordFile.readOrCreate(file))
+                                .build());
+                lines.add("user " + name + " is created: its password is in " + file);
+                passwordFiles.put(name, file.toString());
+            }
+            apply(
+                    EtcdError.ROLE_EXISTS,
+                    EtcdMethod.USER_GRANT_ROLE,
+                    AuthUserGrantRoleRequest.newBuilder()
+                            .setUser(name)
+                            .setRole(role)
+                            .build());
+        }
+
+        final void role(String name, List<Permission> permissions) {
+            apply(
+                    EtcdError.ROLE_EXISTS,
+                    EtcdMethod.ROLE_ADD,
+                    AuthRoleAddRequest.newBuilder().setName(name).build());
+            for (Permission permission : permissions) {
+                apply(
+                        EtcdError.ROLE_EXISTS,
+                        EtcdMethod.ROLE_GRANT_PERMISSION,
+                        AuthRoleGrantPermissionRequest.newBuilder()
+                                .setName(name)
+                                .setPerm(permission)
+                                .build());
+            }
+        }
+
+        final Integer report(JsonObject result, String last) {
+            lines.add(last);
+            printResult(result.put("passwordFiles", passwordFiles), String.join("\n", lines));
+            return 0;
+        }
+
+        static Permission prefix(Permission.Type type, String prefix) {
+            int last = prefix.length() - 1;
+            return key(type, prefix).toBuilder()
+                    .setRangeEnd(ByteString.copyFromUtf8(prefix.substring(0, last) + (char) (prefix.charAt(last) + 1)))
+                    .build();
+        }
+
+        static Permission key(Permission.Type type, String key) {
+            return Permission.newBuilder()
+                    .setPermType(type)
+                    .setKey(ByteString.copyFromUtf8(key))
+                    .build();
+        }
+    }
+
+    @Command(
+            name = "init",
+            description = {
+                "Creates the users root and rollcall-voter, and enables authentication. Their passwords are read from the directory, or created there.",
+                "Voters continue without a restart. Client agents need --agent-user from then on: see grant-service."
+            },
+            footer = {"", "Example: rollcall auth init --endpoints 10.0.0.1:2379"})
+    static final class Init extends Change {
+        @Override
+        public Integer call() {
+            String voter = TokenFormats.VOTER_USER;
+            role(ROOT, List.of());
+            user(ROOT, ROOT);
+            role(
+                    voter,
+                    List.of(
+                            prefix(Permission.Type.READWRITE, "rollcall/"),
+                            prefix(Permission.Type.READWRITE, "rollcall-voters/")));
+            user(voter, voter);
+            apply(EtcdError.ROLE_EXISTS, EtcdMethod.AUTH_ENABLE, AuthEnableRequest.getDefaultInstance());
+            return report(
+                    JsonObject.of("enabled", true),
+                    "authentication is enabled; next: rollcall auth grant-service SERVICE");
+        }
+    }
+
+    @Command(
+            name = "grant-service",
+            description = {
+                "Creates the user and the role for the agents of a service. They may change that service only, and read all.",
+                "The password of a new user is read from the directory, or created there."
+            },
+            footer = {"", "Example: rollcall auth grant-service 'team-a-*'"})
+    static final class GrantService extends Change {
+        @Parameters(paramLabel = "SERVICE", description = "a name, or a prefix that ends with *")
+        private String service = "";
+
+        @Option(
+                names = "--for",
+                paramLabel = "USER",
+                description = "new or existing user that gets the role (default: SERVICE, without the end -*)")
+        private @Nullable String owner;
+
+        @Override
+        public Integer call() {
+            if (!service.matches("[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?|[a-z0-9][a-z0-9-]{0,61}\\*")) {
+                throw usage(
+                        "'" + service
+                                + "' is not a service name: use 1 to 63 of a-z, 0-9 and '-', or such a prefix with * at its end");
+            }
+            String user = owner != null ? owner : service.replaceFirst("-*\\*$", "");
+            if (!user.matches("[A-Za-z0-9@_][A-Za-z0-9@._-]*")
+                    || user.equals(ROOT)
+                    || user.equals(TokenFormats.VOTER_USER)) {
+                throw usage(
+                        "'" + user
+                                + "' cannot be the user of a service: give --for a name of letters, digits, '@', '.', '_' and '-'");
+            }
+            boolean isPrefix = service.endsWith("*");
+            String keys = isPrefix ? service.substring(0, service.length() - 1) : service + "/";
+            List<Permission> permissions = new ArrayList<>(List.of(prefix(Permission.Type.READ, "rollcall/")));
+            for (String kind : List.of("instances", "endpoints", "critical")) {
+                permissions.add(prefix(Permission.Type.READWRITE, "rollcall/" + kind + "/" + keys));
+            }
+            if (!isPrefix) {
+                // It confirms a mass loss.
+                permissions.add(key(Permission.Type.READWRITE, "rollcall/instances/" + service));
+            }
+            String role = "service-" + service;
+            role(role, permissions);
+            user(user, role);
+            return report(
+                    JsonObject.of("user", user, "role", role),
+                    "user " + user + " may change " + service + ": start its agents with --agent-user " + user
+                            + " --agent-password-file FILE");
+        }
+    }
+}

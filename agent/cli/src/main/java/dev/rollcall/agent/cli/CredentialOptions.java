@@ -1,0 +1,86 @@
+package dev.rollcall.agent.cli;
+
+import java.io.Console;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The user of a command, unless its certificate names it. */
+final class CredentialOptions {
+    @Option(
+            names = "--user",
+            paramLabel = "NAME[:PASSWORD]",
+            description =
+                    "user to log in as; without a password, it is read from --password-file or asked for (default: $ROLLCALL_USER, else $ETCDCTL_USER)")
+    private @Nullable String user;
+
+    @Option(
+            names = "--password",
+            paramLabel = "PASSWORD",
+            description = "password of --user (default: $ROLLCALL_PASSWORD, else $ETCDCTL_PASSWORD)")
+    private @Nullable String password;
+
+    @Option(
+            names = "--password-file",
+            paramLabel = "FILE",
+            description = "file whose first line is the password of --user")
+    private @Nullable Path passwordFile;
+
+    @Option(
+            names = "--token",
+            paramLabel = "TOKEN",
+            description = "a token; with it, --user is not used (default: $ROLLCALL_TOKEN)")
+    private @Nullable String token;
+
+    /** A name and its password. */
+    record Login(String user, String password) {
+        @Override
+        public String toString() {
+            return user;
+        }
+    }
+
+    /** Returns null if there is none. It takes precedence over a user, whose variable may be meant for etcdctl. */
+    @Nullable
+    String token() {
+        if (token == null) {
+            return null;
+        }
+        if (!token.strip().matches("[!-~]+")) {
+            throw new IllegalArgumentException("--token is not one word: use the output of 'rollcall token create'");
+        }
+        return token.strip();
+    }
+
+    /** Returns null without {@code --user}. */
+    @Nullable
+    Login login() {
+        if (user == null) {
+            if (passwordFile != null) {
+                throw new IllegalArgumentException("--password-file needs --user");
+            }
+            return null;
+        }
+        String[] parts = user.split(":", 2);
+        if (parts.length == 2 && passwordFile != null) {
+            throw new IllegalArgumentException("--user has a password, and --password-file too: use one of them");
+        }
+        return new Login(
+                parts[0],
+                parts.length == 2
+                        ? parts[1]
+                        : passwordFile != null
+                                ? PasswordFile.read(passwordFile)
+                                : password != null ? password : ask(parts[0]));
+    }
+
+    private static String ask(String name) {
+        Console console = BinaryPrintWriter.isTerminal() ? System.console() : null;
+        char[] typed = console == null ? null : console.readPassword("Password of %s: ", name);
+        if (typed == null) {
+            throw new IllegalArgumentException(
+                    "--user needs a name and a password: add --password-file, or set ROLLCALL_USER=NAME:PASSWORD");
+        }
+        return new String(typed);
+    }
+}

@@ -1,0 +1,158 @@
+package dev.rollcall.agent.cli;
+
+import dev.rollcall.agent.base.GoDuration;
+import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.store.TokenFormats;
+import dev.rollcall.storage.api.AccessToken;
+import dev.rollcall.storage.api.TokenCreateRequest;
+import dev.rollcall.storage.api.TokenCreateResponse;
+import dev.rollcall.storage.api.TokenListRequest;
+import dev.rollcall.storage.api.TokenListResponse;
+import dev.rollcall.storage.api.TokenRevokeRequest;
+import dev.rollcall.storage.api.TokenRevokeResponse;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "token",
+        description =
+                "Manages long-lived tokens, which are valid on every API and as the password of their user. Needs the role root.",
+        subcommands = {TokenCommand.Create.class, TokenCommand.ListAll.class, TokenCommand.Revoke.class},
+        footer = {"", "Example: rollcall token create payments --ttl 2160h > payments.token"})
+final class TokenCommand implements Runnable {
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Override
+    public void run() {
+        throw new ParameterException(spec.commandLine(), "Missing subcommand: create, list or revoke");
+    }
+
+    private static JsonObject encode(AccessToken token) {
+        return JsonObject.of(
+                "id",
+                token.getId(),
+                "user",
+                token.getUser(),
+                "description",
+                token.getDescription(),
+                "created",
+                time(token.getCreatedMs()),
+                "expires",
+                token.getExpiresMs() == 0 ? null : time(token.getExpiresMs()));
+    }
+
+    private static String time(long epochMs) {
+        return Instant.ofEpochMilli(epochMs).truncatedTo(ChronoUnit.SECONDS).toString();
+    }
+
+    @Command(
+            name = "create",
+            description = "Creates a token with the permissions of a user, and prints it. It cannot be shown again.",
+            footer = {"", "Example: rollcall token create payments --ttl 2160h --description 'deploy job'"})
+    static final class Create extends RootCommand {
+        @Parameters(paramLabel = "USER", description = "an existing user")
+        private String user = "";
+
+        @Option(
+                names = "--ttl",
+                paramLabel = "TIME",
+                description = "time until it expires, such as 90m, 12h or 30d (default: never)")
+        private @Nullable String ttl;
+
+        @Option(names = "--description", paramLabel = "TEXT", description = "what it is for, as 'token list' shows it")
+        private String description = "";
+
+        @Override
+        public Integer call() {
+            TokenCreateRequest request = TokenCreateRequest.newBuilder()
+                    .setUser(user)
+                    .setDescription(description)
+                    .setTtlSeconds(ttl == null ? 0 : seconds(ttl))
+                    .build();
+            TokenCreateResponse created = send(EtcdMethod.TOKEN_CREATE, request, TokenCreateResponse.parser());
+            printResult(encode(created.getToken()).put("token", created.getSecret()), created.getSecret());
+            return 0;
+        }
+
+        private long seconds(String text) {
+            Duration time = text.matches("\\d{1,6}d")
+                    ? Duration.ofDays(Long.parseLong(text.substring(0, text.length() - 1)))
+                    : GoDuration.parse(text);
+            if (time == null || time.toSeconds() < 1) {
+                throw usage("--ttl '" + text
+                        + "' is not a time of at least 1s: use a number with a unit, such as 90m, 12h or 30d");
+            }
+            return time.toSeconds();
+        }
+    }
+
+    @Command(
+            name = "list",
+            description = "Lists the tokens, without their secrets.",
+            footer = {"", "Example: rollcall token list payments"})
+    static final class ListAll extends RootCommand {
+        @Parameters(paramLabel = "USER", arity = "0..1", description = "only those of this user")
+        private String user = "";
+
+        @Override
+        public Integer call() {
+            List<AccessToken> tokens = send(
+                            EtcdMethod.TOKEN_LIST,
+                            TokenListRequest.newBuilder().setUser(user).build(),
+                            TokenListResponse.parser())
+                    .getTokensList();
+            if (json()) {
+                out().println(JsonObject.of(
+                                "tokens",
+                                new JsonArray(tokens.stream()
+                                        .map(TokenCommand::encode)
+                                        .toList()))
+                        .encode());
+                return 0;
+            }
+            Table table = new Table("ID", "USER", "CREATED", "EXPIRES", "DESCRIPTION");
+            for (AccessToken token : tokens) {
+                long expiresMs = token.getExpiresMs();
+                String expires = expiresMs == 0
+                        ? "never"
+                        : expiresMs <= System.currentTimeMillis() ? "expired" : time(expiresMs);
+                table.row(token.getId(), token.getUser(), time(token.getCreatedMs()), expires, token.getDescription());
+            }
+            table.print(out());
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "revoke",
+            description = "Ends a token on all agents within seconds.",
+            footer = {"", "Example: rollcall token revoke 3f9a1c07be52"})
+    static final class Revoke extends RootCommand {
+        @Parameters(paramLabel = "ID", description = "as 'token list' shows it, or the token itself")
+        private String given = "";
+
+        @Override
+        public Integer call() {
+            String id = Objects.requireNonNullElse(TokenFormats.idOf(given.strip()), given.strip());
+            send(
+                    EtcdMethod.TOKEN_REVOKE,
+                    TokenRevokeRequest.newBuilder().setId(id).build(),
+                    TokenRevokeResponse.parser());
+            printResult(JsonObject.of("revoked", id), "token " + id + " is revoked");
+            return 0;
+        }
+    }
+}
