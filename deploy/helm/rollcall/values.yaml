@@ -11,6 +11,14 @@ environment: {} # ROLLCALL_AUTO_COMPACTION_RETENTION: 8h
 # Name of a Secret with the files that "rollcall certs init" creates. Without it, nothing is encrypted.
 certificates: ""
 
+auth:
+  # Enables authentication. Each user has a Secret RELEASE-user-NAME with the key "password".
+  enabled: false
+  # Services, or prefixes such as "team-a-*", whose agents get a user that can change no other.
+  services: []
+  # Set it to false to provide the Secrets yourself, also those of root and rollcall-voter. Tools that only render the chart must.
+  createSecrets: true
+
 storage:
   size: 8Gi # the store may grow to 2 GiB, and each copy needs as much again
   className: "" # default: the storage class of the Kubernetes cluster

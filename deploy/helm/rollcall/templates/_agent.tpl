@@ -4,7 +4,8 @@ An agent beside a service, as a native sidecar. Charts that depend on this one c
   initContainers:
     {{- include "rollcall.agent" (dict "image" "rollcall:0.2.0" "join" "rollcall.default.svc:2379" "service" "web" "port" 8080) | nindent 4 }}
 
-With "certificates" true, the pod needs a volume "rollcall-certificates" with the files ca.crt, server.crt and server.key.
+With "certificates" true, the pod needs a volume "rollcall-certificates" with the files ca.crt, agent.crt and agent.key.
+With a "user", it needs a volume "rollcall-password" with the file "password".
 */}}
 {{- define "rollcall.agent" -}}
 - name: rollcall
@@ -20,6 +21,10 @@ With "certificates" true, the pod needs a volume "rollcall-certificates" with th
     {{- if .certificates }}
     - { name: ROLLCALL_CERTS_DIR, value: /certificates }
     {{- end }}
+    {{- if .user }}
+    - { name: ROLLCALL_AGENT_USER, value: {{ .user | quote }} }
+    - { name: ROLLCALL_AGENT_PASSWORD_FILE, value: /password/password }
+    {{- end }}
   ports:
     - { name: metrics, containerPort: 2381 }
   # The service starts when the agent runs, even if the voters are not available.
@@ -33,9 +38,14 @@ With "certificates" true, the pod needs a volume "rollcall-certificates" with th
     limits: { memory: 256Mi } # the preStop hook needs about 90 MiB
   securityContext:
     {{- include "rollcall.securityContext" . | nindent 4 }}
-  {{- if .certificates }}
+  {{- if or .certificates .user }}
   volumeMounts:
+    {{- if .certificates }}
     - { name: rollcall-certificates, mountPath: /certificates, readOnly: true }
+    {{- end }}
+    {{- if .user }}
+    - { name: rollcall-password, mountPath: /password, readOnly: true }
+    {{- end }}
   {{- end }}
 {{- end }}
 

@@ -12,3 +12,36 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 
 {{- define "rollcall.scheme" }}{{ ternary "https" "http" (ne .Values.certificates "") }}{{ end }}
+
+{{- define "rollcall.agentCertificates" -}}
+items: # the other keys belong on voters
+  - { key: ca.crt, path: ca.crt }
+  - { key: agent.crt, path: agent.crt }
+  - { key: agent.key, path: agent.key }
+{{- end }}
+
+{{/* A container that runs "rollcall auth". Takes a list: the root context, its name, and the words after "auth". */}}
+{{- define "rollcall.authCommand" -}}
+{{- $root := index . 0 -}}
+- name: {{ index . 1 }}
+  image: {{ $root.Values.image }}
+  imagePullPolicy: {{ $root.Values.imagePullPolicy }}
+  command: [/opt/rollcall/bin/rollcall, auth, {{ index . 2 }}, --directory=/passwords]
+  env:
+    - { name: ROLLCALL_ENDPOINTS, value: "{{ include "rollcall.scheme" $root }}://{{ $root.Release.Name }}:2379" }
+    {{- if $root.Values.certificates }}
+    - { name: ROLLCALL_CACERT, value: /certificates/ca.crt }
+    - { name: ROLLCALL_CERT, value: /certificates/agent.crt }
+    - { name: ROLLCALL_KEY, value: /certificates/agent.key }
+    {{- end }}
+  resources:
+    requests: { cpu: 20m, memory: 128Mi }
+    limits: { memory: 256Mi }
+  securityContext:
+    {{- include "rollcall.securityContext" . | nindent 4 }}
+  volumeMounts:
+    - { name: passwords, mountPath: /passwords, readOnly: true }
+    {{- if $root.Values.certificates }}
+    - { name: certificates, mountPath: /certificates, readOnly: true }
+    {{- end }}
+{{- end }}

@@ -16,6 +16,10 @@ spec:
       enableServiceLinks: false
       initContainers:
         {{- $agent := dict "image" .Values.image "join" (printf "%s:2379" .Release.Name) "service" "web" "port" 8080 }}
+        {{- if (.Values.auth).enabled }}
+        {{- if not (has "web" .Values.auth.services) }}{{ fail "the example needs its user: add web to auth.services" }}{{ end }}
+        {{- $_ := set $agent "user" "web" }}
+        {{- end }}
         {{- include "rollcall.agent" (set $agent "certificates" (ne .Values.certificates "")) | nindent 8 }}
       containers:
         - name: web
@@ -43,9 +47,9 @@ spec:
         - name: rollcall-certificates
           secret:
             secretName: {{ .Values.certificates }}
-            items: # the other keys belong on voters
-              - { key: ca.crt, path: ca.crt }
-              - { key: server.crt, path: server.crt }
-              - { key: server.key, path: server.key }
+            {{- include "rollcall.agentCertificates" . | nindent 12 }}
+        {{- end }}
+        {{- if (.Values.auth).enabled }}
+        - { name: rollcall-password, secret: { secretName: {{ .Release.Name }}-user-web } }
         {{- end }}
 {{- end }}

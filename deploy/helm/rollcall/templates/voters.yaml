@@ -1,3 +1,4 @@
+{{- $auth := .Values.auth | default dict -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -59,6 +60,11 @@ spec:
             {{- if .Values.certificates }}
             - { name: ROLLCALL_CERTS_DIR, value: /certificates }
             {{- end }}
+            {{- if $auth.enabled }}
+            # A voter whose volume was lost needs them to rejoin.
+            - { name: ROLLCALL_AGENT_USER, value: rollcall-voter }
+            - { name: ROLLCALL_AGENT_PASSWORD_FILE, value: /password/password }
+            {{- end }}
             {{- range $name, $value := .Values.environment }}
             - { name: {{ $name }}, value: {{ $value | quote }} }
             {{- end }}
@@ -79,9 +85,17 @@ spec:
             {{- if .Values.certificates }}
             - { name: certificates, mountPath: /certificates, readOnly: true }
             {{- end }}
-      {{- if .Values.certificates }}
+            {{- if $auth.enabled }}
+            - { name: password, mountPath: /password, readOnly: true }
+            {{- end }}
+      {{- if or .Values.certificates $auth.enabled }}
       volumes:
+        {{- if .Values.certificates }}
         - { name: certificates, secret: { secretName: {{ .Values.certificates }}, defaultMode: 0440 } }
+        {{- end }}
+        {{- if $auth.enabled }}
+        - { name: password, secret: { secretName: {{ .Release.Name }}-user-rollcall-voter, defaultMode: 0440 } }
+        {{- end }}
       {{- end }}
   volumeClaimTemplates:
     - metadata: { name: data }
