@@ -4,14 +4,26 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.bench.compare.ConsulBenchmark;
+import dev.rollcall.agent.bench.compare.PermissionBenchmark;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs Rollcall's side of {@code rollcall bench discovery --consul} in its minimal size. */
-@LongTest(seconds = 30)
+/** Runs Rollcall's side of {@code rollcall bench discovery --consul}, and {@code bench permissions}, in their minimal sizes. */
+@LongTest(seconds = 60)
 class BenchConsulIT {
+    @Test
+    void measuresLookupsWithPermissions(@TempDir Path directory) throws Exception {
+        String table = new PermissionBenchmark(directory, Path.of(BenchCompareIT.launcher(directory))).run(1, 1);
+        assertEquals(
+                2,
+                table.lines()
+                        .filter(row -> row.matches("\\| [^|]+( \\| [1-9][\\d,]*){2} \\|.*"))
+                        .count(),
+                table);
+    }
+
     @Test
     void measuresEveryRow(@TempDir Path directory) throws Exception {
         Path launcher = Path.of(BenchCompareIT.launcher(directory));

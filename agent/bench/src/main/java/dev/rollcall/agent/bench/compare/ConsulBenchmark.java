@@ -200,7 +200,7 @@ public final class ConsulBenchmark {
         }
     }
 
-    private static void requireNone(long failed, Agent agent) {
+    static void requireNone(long failed, Agent agent) {
         if (failed > 0) {
             throw new CommandException(
                     failed + " lookups have failed:\n" + agent.process().tail());

@@ -14,6 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** One server and two client agents of Rollcall or Consul, on the loopback address, with Consul's HTTP API and DNS. */
@@ -91,10 +93,18 @@ final class Datacenter implements AutoCloseable {
 
     /** Starts one agent after the other, each until it answers queries. */
     void start() throws InterruptedException {
+        start(name -> List.of());
+    }
+
+    /** @param more further flags of the agents server, first and second */
+    void start(Function<String, List<String>> more) throws InterruptedException {
         for (String name : List.of("server", "first", "second")) {
             List<Integer> ports = Ports.free(4);
             List<String> flags = product.isRollcall() ? rollcall(name, ports) : consul(name, ports);
-            ServerProcess process = new ServerProcess(product.command(flags), directory.resolve(name + ".log"));
+            ServerProcess process = new ServerProcess(
+                    product.command(Stream.concat(flags.stream(), more.apply(name).stream())
+                            .toList()),
+                    directory.resolve(name + ".log"));
             Agent agent = new Agent(process, ports.get(0), ports.get(1), ports.get(2));
             agents.add(agent);
             process.start();
@@ -130,6 +140,10 @@ final class Datacenter implements AutoCloseable {
                 agents.isEmpty()
                         ? "-hcl=server = true, bootstrap = true"
                         : "-retry-join=127.0.0.1:" + agents.get(0).peerPort());
+    }
+
+    Agent server() {
+        return agents.get(0);
     }
 
     /** The client agent that registers services. */

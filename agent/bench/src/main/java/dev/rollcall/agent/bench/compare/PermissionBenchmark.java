@@ -1,0 +1,112 @@
+package dev.rollcall.agent.bench.compare;
+
+import dev.rollcall.agent.bench.load.DnsLoad;
+import dev.rollcall.agent.bench.load.HttpLoad;
+import dev.rollcall.agent.cli.CommandException;
+import dev.rollcall.agent.cli.Commands;
+import io.netty.handler.codec.dns.DnsRecordType;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.UUID;
+
+/** Compares the lookups of two client agents of a cluster with authentication, of which one requires read permission. */
+public final class PermissionBenchmark {
+    private static final String USER = "web";
+    private static final int INSTANCES = 5;
+    private static final int IN_FLIGHT = 64;
+    private static final int WARM_UP_ROUNDS = 3;
+
+    private final Path directory;
+    private final Path rollcall;
+
+    public PermissionBenchmark(Path directory, Path rollcall) {
+        this.directory = directory;
+        this.rollcall = rollcall;
+    }
+
+    /** Returns a table of medians in Markdown. The rounds alternate between the agents. */
+    public String run(int rounds, int seconds) throws InterruptedException {
+        Path passwords = Directories.create(directory, "passwords-");
+        try (Datacenter agents = new Datacenter(Product.rollcall(rollcall), directory)) {
+            Path password = Files.writeString(
+                    passwords.resolve(USER + ".password"), UUID.randomUUID().toString());
+            List<String> user = List.of("--agent-user=" + USER, "--agent-password-file=" + password);
+            List<String> restricted = List.of(
+                    user.get(0),
+                    user.get(1),
+                    "--read-user=" + USER,
+                    "--read-password-file=" + password,
+                    "--require-read-permission");
+            agents.start(name -> name.equals("first") ? user : name.equals("second") ? restricted : List.of());
+            command(agents, passwords, "auth", "grant-service", USER);
+            command(agents, passwords, "auth", "init");
+            String lookup = "/v1/services/" + USER + "?token=" + command(agents, passwords, "token", "create", USER);
+            for (int i = 1; i <= INSTANCES; i++) {
+                agents.first()
+                        .put(
+                                "/v1/agent/service/register",
+                                "{\"Name\":\"%s\",\"ID\":\"i%d\",\"Address\":\"127.0.0.%d\",\"Port\":80}"
+                                        .formatted(USER, i, i));
+            }
+            agents.second().await(lookup, "127.0.0." + INSTANCES);
+            return "| | With read permission | Open | Ratio |\n|---|---|---|---|\n"
+                    + row("HTTP lookups per s", agents, rounds, agent -> http(agent, lookup, seconds))
+                    + row("DNS queries per s", agents, rounds, agent -> dns(agent, agents.dnsName(USER), seconds));
+        } catch (IOException e) {
+            throw new CommandException("cannot set up the agents: " + e.getMessage());
+        }
+    }
+
+    private interface Load {
+        double perSecond(Datacenter.Agent agent) throws InterruptedException;
+    }
+
+    private static String row(String text, Datacenter agents, int rounds, Load load) throws InterruptedException {
+        List<Double> restricted = new ArrayList<>();
+        List<Double> open = new ArrayList<>();
+        for (int round = 0; round < WARM_UP_ROUNDS + rounds; round++) {
+            restricted.add(load.perSecond(agents.second()));
+            open.add(load.perSecond(agents.first()));
+        }
+        double with = Figure.median(restricted.subList(WARM_UP_ROUNDS, restricted.size()));
+        double without = Figure.median(open.subList(WARM_UP_ROUNDS, open.size()));
+        return String.format(Locale.ROOT, "| %s | %,.0f | %,.0f | %.2f |%n", text, with, without, with / without);
+    }
+
+    private static double http(Datacenter.Agent agent, String lookup, int seconds) throws InterruptedException {
+        try (HttpLoad load = new HttpLoad(agent.http(), lookup, IN_FLIGHT)) {
+            double rate = load.perSecond(seconds);
+            ConsulBenchmark.requireNone(load.failed(), agent);
+            return rate;
+        }
+    }
+
+    private static double dns(Datacenter.Agent agent, String name, int seconds) throws InterruptedException {
+        try (DnsLoad load = new DnsLoad(agent.dns(), name, DnsRecordType.A, IN_FLIGHT)) {
+            DnsLoad.Result result = load.run(seconds);
+            ConsulBenchmark.requireNone(result.failed(), agent);
+            return result.perSecond();
+        }
+    }
+
+    private static String command(Datacenter agents, Path passwords, String... words) {
+        List<String> line = new ArrayList<>(List.of(words));
+        line.addAll(List.of(
+                "--directory=" + passwords,
+                "--endpoints=127.0.0.1:" + agents.server().httpPort()));
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        PrintStream lines = new PrintStream(output, true, StandardCharsets.UTF_8);
+        if (Commands.run(line, Map.of(), lines, lines) != 0) {
+            throw new CommandException(output.toString(StandardCharsets.UTF_8).strip());
+        }
+        return output.toString(StandardCharsets.UTF_8).strip();
+    }
+}
