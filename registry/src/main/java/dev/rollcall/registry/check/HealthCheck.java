@@ -221,7 +221,7 @@ final class HealthCheck {
         if (reason.isEmpty() && last == null) {
             return "";
         }
-        return PlainText.escape(definition.target()) + ": " + (reason.isEmpty() ? "no output" : reason);
+        return PlainText.escape(definition.action().publicTarget()) + ": " + (reason.isEmpty() ? "no output" : reason);
     }
 
     CheckView view() {
@@ -230,7 +230,7 @@ final class HealthCheck {
                 new CheckView.Description(
                         PlainText.escape(definition.name()), CheckResult.escapeLines(definition.notes())),
                 definition.type(),
-                PlainText.escape(definition.target()),
+                PlainText.escape(definition.action().publicTarget()),
                 new CheckView.Timing(definition.interval(), definition.timeout()),
                 status(),
                 since,
@@ -239,7 +239,8 @@ final class HealthCheck {
     }
 
     CheckSummary summary(boolean withTarget) {
-        String name = definition.name().isEmpty() && withTarget ? definition.target() : definition.name();
+        String name =
+                definition.name().isEmpty() && withTarget ? definition.action().publicTarget() : definition.name();
         return new CheckSummary(
                 definition.id(), PlainText.escape(name), definition.type().text(), status());
     }
@@ -308,6 +309,6 @@ final class HealthCheck {
     /** Returns a description for log lines. */
     @Override
     public String toString() {
-        return "check " + definition.target() + " of " + instance;
+        return "check " + definition.action().publicTarget() + " of " + instance;
     }
 }

@@ -154,8 +154,8 @@ final class Registration implements InstanceReconciler.Desired {
 
     /** Continues with the state of an earlier run, before the first {@link #refresh}. */
     void resume(SavedInstance earlier) {
-        isNew = false;
         users = earlier.users();
+        isNew = false;
         checks.resume(earlier.checks());
         reportedStatuses = statuses(earlier.checks());
         if (earlier.drained()) {

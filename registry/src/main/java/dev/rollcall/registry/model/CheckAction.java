@@ -32,11 +32,13 @@ public sealed interface CheckAction {
 
     Type type();
 
-    /**
-     * Returns what is checked, for status displays and log lines. Contains no credentials, URL parameters, headers, request bodies or
-     * command arguments, which can be secrets.
-     */
+    /** Returns what is checked. Contains no credentials, headers, request bodies or command arguments, which can be secrets. */
     String target();
+
+    /** Returns {@link #target} for records, status displays and log lines: without the parameters of a URL. */
+    default String publicTarget() {
+        return target();
+    }
 
     /** How the server's certificate is verified; null if the check does not use TLS. */
     default @Nullable CheckTls tls() {
@@ -105,11 +107,20 @@ public sealed interface CheckAction {
 
         @Override
         public String target() {
+            return withoutCredentials(url);
+        }
+
+        @Override
+        public String publicTarget() {
             return withoutSecrets(url);
         }
 
+        private static String withoutCredentials(String url) {
+            return url.indexOf('@') < 0 ? url : url.replaceFirst("^(https?://)[^/?#]*@", "$1");
+        }
+
         private static String withoutSecrets(String url) {
-            return withoutParameters(url.indexOf('@') < 0 ? url : url.replaceFirst("^(https?://)[^/?#]*@", "$1"));
+            return withoutParameters(withoutCredentials(url));
         }
 
         @Override
@@ -120,7 +131,7 @@ public sealed interface CheckAction {
         /** Omits the values of headers and the body, which can be secrets. */
         @Override
         public String toString() {
-            return method + " " + target() + " " + headers.keySet();
+            return method + " " + publicTarget() + " " + headers.keySet();
         }
 
         private static Map<String, List<String>> requireHeaders(Map<String, List<String>> headers) {
