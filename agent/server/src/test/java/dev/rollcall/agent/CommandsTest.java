@@ -543,7 +543,7 @@ class CommandsTest {
         assertEquals(2, run("certs", "init", "--hosts", "https://n1:1", "--directory", certs));
         assertEquals(2, run("certs", "init", "--hosts", "10.0.0.1:2379", "--directory", certs));
         assertEquals(0, run("certs", "init", "--hosts", "n1,10.0.0.1", "--users", "a", "--directory", certs));
-        assertEquals(5, stdout().lines().count());
+        assertEquals(6, stdout().lines().count());
         assertEquals(
                 PosixFilePermissions.fromString("rw-------"),
                 Files.getPosixFilePermissions(directory.resolve("certs/client-a.key")));

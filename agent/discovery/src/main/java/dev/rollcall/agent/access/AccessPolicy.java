@@ -15,7 +15,7 @@ import java.util.List;
 public record AccessPolicy(Hosts anonymous, boolean readPermission, boolean userNames) {
     public static final AccessPolicy DEFAULT = new AccessPolicy(Hosts.LOCAL, false, false);
 
-    /** Headers of proxies and of health checks, which connect from this host for somebody else. */
+    /** Headers of proxies and of health checks, which connect from this host for another caller. */
     private static final List<String> RELAYED =
             List.of("Forwarded", "X-Forwarded-For", "X-Real-IP", "X-Rollcall-Check");
 

@@ -41,7 +41,7 @@ final class Identities {
     private static final long USABLE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private static final int MAX_TOKEN = 4_096;
-    private static final Caller NOBODY = new Caller(Caller.Kind.CLIENT, "", null, null);
+    private static final Caller ANONYMOUS = new Caller(Caller.Kind.CLIENT, "", null, null);
 
     private final Vertx vertx;
     private final AgentUsers users;
@@ -83,7 +83,7 @@ final class Identities {
                 && (token.length() > MAX_TOKEN
                         || TokenFormats.Forwarded.parse(token) != null
                         || !isHeaderValue(token))) {
-            return of(NOBODY, forChange)
+            return of(ANONYMOUS, forChange)
                     .compose(anonymous -> anonymous.equals(Rights.UNLIMITED)
                             ? Future.succeededFuture(anonymous)
                             : Future.failedFuture(EtcdError.INVALID_AUTH_TOKEN.exception()));
@@ -108,13 +108,13 @@ final class Identities {
     /** Returns the rights of {@code --read-user}; without one, those of a caller without credentials. */
     Future<Rights> ofReader() {
         Backend reader = users.reader();
-        return reader == null ? of(NOBODY, false) : of(Own.READER, () -> reader, false);
+        return reader == null ? of(ANONYMOUS, false) : of(Own.READER, () -> reader, false);
     }
 
     /** Returns whether {@link #ofReader} may read a service, if that needs no call; otherwise null. */
     @Nullable
     Future<Boolean> ofReaderAtOnce(String service) {
-        Known last = usable(users.reader() == null ? NOBODY : Own.READER);
+        Known last = usable(users.reader() == null ? ANONYMOUS : Own.READER);
         boolean current = last != null && System.nanoTime() - last.askedNanos() <= CURRENT_NANOS;
         return last != null && current && last.rights() instanceof GrantedRights granted
                 ? granted.allows(Rights.Action.READ, service)
@@ -172,7 +172,7 @@ final class Identities {
                 .recover(cause -> {
                     Known still = usable(key);
                     if (StoreErrors.isDenied(cause) || (still == null && state.isEnabled())) {
-                        return key.equals(NOBODY) && state.isKnown()
+                        return key.equals(ANONYMOUS) && state.isKnown()
                                 ? Future.succeededFuture(Rights.NONE)
                                 : Future.failedFuture(cause);
                     }
@@ -222,7 +222,7 @@ final class Identities {
     /** Asks without credentials first, because etcd refuses an unknown token even while authentication is disabled. */
     private Future<Rights> probe(Object key, EtcdClient client, @Nullable Known last) {
         return ProbedRights.read(
-                        new EtcdClient(vertx, new TokenBackend(users.clients(), NOBODY)), InstanceRecord.INSTANCES)
+                        new EtcdClient(vertx, new TokenBackend(users.clients(), ANONYMOUS)), InstanceRecord.INSTANCES)
                 .map(Rights.UNLIMITED)
                 .recover(cause ->
                         !StoreErrors.isDenied(cause) ? Future.failedFuture(cause) : probeUser(key, client, last));

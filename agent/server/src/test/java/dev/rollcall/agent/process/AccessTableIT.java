@@ -134,7 +134,7 @@ class AccessTableIT {
         callers.addUser(Who.LOCAL, port, "owner", "READWRITE", "rollcall/instances/payments/", "consul/");
         String passwords = "--directory=" + directory.resolve("passwords");
         callers.ok(port, "auth", "init", passwords);
-        Map<String, Who> users = new HashMap<>(Map.of("local", Who.LOCAL, "remote", Who.NOBODY));
+        Map<String, Who> users = new HashMap<>(Map.of("local", Who.LOCAL, "remote", Who.ANONYMOUS));
         for (String user : COLUMNS.subList(2, COLUMNS.size())) {
             users.put(user, Who.withToken(callers.ok(port, "token", "create", user, passwords)));
         }
@@ -174,7 +174,7 @@ class AccessTableIT {
                     .forEach(route -> routes.remove(route.replaceFirst("^\\w+", "*")));
             routes.removeIf(route -> route.startsWith("* /v1/")
                     && callers.send(
-                                    Who.NOBODY,
+                                    Who.ANONYMOUS,
                                     port,
                                     "PUT " + route.substring(2).replace("*", "x"))
                             .body()

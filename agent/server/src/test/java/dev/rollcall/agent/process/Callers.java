@@ -48,7 +48,7 @@ final class Callers {
      */
     record Who(String host, String certificate, @Nullable String token) {
         static final Who LOCAL = new Who("127.0.0.1", "agent", null);
-        static final Who NOBODY = new Who(REMOTE, "agent", null);
+        static final Who ANONYMOUS = new Who(REMOTE, "agent", null);
 
         static Who withToken(String token) {
             return new Who(REMOTE, "agent", token);
@@ -182,7 +182,7 @@ final class Callers {
 
     Who logIn(int port, String user, String password) {
         return Who.withToken(
-                etcd(Who.NOBODY, port, "auth/authenticate", "{'name':'" + user + "','password':'" + password + "'}")
+                etcd(Who.ANONYMOUS, port, "auth/authenticate", "{'name':'" + user + "','password':'" + password + "'}")
                         .getString("token"));
     }
 

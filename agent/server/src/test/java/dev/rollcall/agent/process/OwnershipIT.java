@@ -144,19 +144,20 @@ class OwnershipIT {
         assertTrue(expect(403, Who.LOCAL, sidecar, Callers.register("orders", "p1"))
                 .contains("grant-service orders"));
         expect(403, Who.withCertificate("root"), sidecar, Callers.register("orders", "o2"));
-        assertTrue(expect(200, Who.NOBODY, sidecar, "GET /v1/services/payments").contains("\"p1-"));
-        assertTrue(expect(401, Who.NOBODY, sidecar, DRAIN).contains("--anonymous-hosts"));
+        assertTrue(
+                expect(200, Who.ANONYMOUS, sidecar, "GET /v1/services/payments").contains("\"p1-"));
+        assertTrue(expect(401, Who.ANONYMOUS, sidecar, DRAIN).contains("--anonymous-hosts"));
         assertTrue(callers.run(sidecar, "drain", "payments").output().contains("--anonymous-hosts"));
         Await.until("the configured service is refused", () -> agent.log().contains("the store refuses billing/"));
         assertTrue(agent.log().contains("refused POST /v1/agent/drain from " + Callers.REMOTE), agent::log);
         String doctor = callers.run(sidecar, "doctor").output();
         assertTrue(
                 doctor.contains("could not register billing") && doctor.contains("could not register orders"), doctor);
-        assertTrue(expect(200, Who.NOBODY, sidecar, "GET /metrics")
+        assertTrue(expect(200, Who.ANONYMOUS, sidecar, "GET /metrics")
                 .contains("rollcall_access_refusals_total{reason=\"denied\"} 2"));
 
         // The voters have no flags for a user.
-        assertFalse(expect(200, Who.NOBODY, voter, "GET /v1/members").contains("\"term\":null"));
+        assertFalse(expect(200, Who.ANONYMOUS, voter, "GET /v1/members").contains("\"term\":null"));
         expect(200, Who.LOCAL, voter, "POST /v1/agent/drain");
         Who payments = token("payments");
         for (String key : List.of(
@@ -189,12 +190,13 @@ class OwnershipIT {
                 "POST /v3/kv/txn " + Callers.encoded("{'success':[{'request_put':{'key':<other>}}]}"));
 
         expect(200, Who.withCertificate("root"), sidecar, DRAIN);
-        Await.until("the drain is recorded", () -> history(Who.NOBODY, sidecar).contains("draining root"));
+        Await.until(
+                "the drain is recorded", () -> history(Who.ANONYMOUS, sidecar).contains("draining root"));
         expect(200, token("root"), sidecar, "POST /v1/services/orders/confirm");
         expect(200, payments, voter, "POST /v1/services/payments/confirm");
         Await.until(
                 "all users are recorded",
-                () -> history(Who.NOBODY, sidecar)
+                () -> history(Who.ANONYMOUS, sidecar)
                         .equals(List.of("confirmed payments", "draining root", "registered payments")));
     }
 
@@ -235,8 +237,8 @@ class OwnershipIT {
         callers.awaitStatus(200, Who.LOCAL, voter, "GET /readyz");
 
         String request = Callers.register("payments", "p1");
-        expect(200, Who.NOBODY, voter, request, "X-Consul-Token", kept.token());
-        expect(200, Who.NOBODY, voter, request.replace("register ", "register?token=" + kept.token() + " "));
+        expect(200, Who.ANONYMOUS, voter, request, "X-Consul-Token", kept.token());
+        expect(200, Who.ANONYMOUS, voter, request.replace("register ", "register?token=" + kept.token() + " "));
         expect(401, revoked, voter, request);
         expect(401, Who.withToken(kept.token() + "0"), voter, request);
         callers.awaitStatus(401, brief, voter, request);
@@ -336,15 +338,15 @@ class OwnershipIT {
                 "--check=http://127.0.0.1:1/health?key=SECRET",
                 "--log-level=debug");
         Await.until("the check has failed", () -> n1.log().contains("connection refused"));
-        assertFalse(expect(200, Who.NOBODY, voter, "GET /v1/agent").contains("SECRET"));
+        assertFalse(expect(200, Who.ANONYMOUS, voter, "GET /v1/agent").contains("SECRET"));
         setUpUsers();
         Await.until(
                 "the record omits the target",
-                () -> !expect(200, Who.NOBODY, voter, "GET /v1/instances").contains("/health"));
-        assertFalse(expect(200, Who.NOBODY, voter, "GET /v1/agent").contains("/health"));
+                () -> !expect(200, Who.ANONYMOUS, voter, "GET /v1/instances").contains("/health"));
+        assertFalse(expect(200, Who.ANONYMOUS, voter, "GET /v1/agent").contains("/health"));
         assertTrue(expect(200, Who.LOCAL, voter, "GET /v1/agent").contains("connection refused"));
         assertFalse(n1.log().contains("SECRET")
-                || expect(200, Who.NOBODY, voter, "GET /v1/history").contains("SECRET"));
+                || expect(200, Who.ANONYMOUS, voter, "GET /v1/history").contains("SECRET"));
 
         String check = "{'Name':'payments','Check':{'Interval':'1s','Method':'POST','HTTP':'http://127.0.0.1:" + voter
                 + "/v1/agent/drain','Header':{'X-Rollcall-Check':[]}}}";
@@ -380,8 +382,8 @@ class OwnershipIT {
         });
         assertTrue(expect(403, callers.logIn(voter, "app", "app"), sidecar, "PUT /v1/session/create")
                 .contains("token create"));
-        assertTrue(expect(200, Who.NOBODY, sidecar, "GET /v1/kv/lock").contains(id));
-        expect(401, Who.NOBODY, sidecar, "DELETE /v1/kv/?recurse");
+        assertTrue(expect(200, Who.ANONYMOUS, sidecar, "GET /v1/kv/lock").contains(id));
+        expect(401, Who.ANONYMOUS, sidecar, "DELETE /v1/kv/?recurse");
         expect(403, Who.LOCAL, sidecar, "DELETE /v1/kv/?recurse");
         expect(200, root, sidecar, "POST /v1/services/orders/confirm");
     }
@@ -406,7 +408,7 @@ class OwnershipIT {
         n2.kill();
         agent.kill();
         agent.start();
-        callers.awaitStatus(200, Who.NOBODY, sidecar, "GET /v1/services/payments");
+        callers.awaitStatus(200, Who.ANONYMOUS, sidecar, "GET /v1/services/payments");
         expect(403, foreign, sidecar, DRAIN);
         callers.send(owner, sidecar, DRAIN);
         assertTrue(expect(200, owner, sidecar, "GET /v1/agent").contains("\"status\":\"draining\""));
@@ -414,7 +416,7 @@ class OwnershipIT {
         n1.kill();
         expect(200, owner, sidecar, "POST /v1/agent/drain {\"undo\":true}");
         expect(403, foreign, sidecar, DRAIN);
-        expect(401, Who.NOBODY, sidecar, DRAIN);
+        expect(401, Who.ANONYMOUS, sidecar, DRAIN);
         expect(503, Who.withToken("unknown"), sidecar, DRAIN);
         expect(401, Who.LOCAL, sidecar, "GET /debug/config");
     }
@@ -458,7 +460,7 @@ class OwnershipIT {
             expect(200, foreign, voter, Callers.register("orders", "o1"));
             expect(403, Who.LOCAL, sidecar, Callers.register("orders", "o2"));
             expect(403, foreign, sidecar, DRAIN);
-            expect(401, Who.NOBODY, sidecar, DRAIN);
+            expect(401, Who.ANONYMOUS, sidecar, DRAIN);
             expect(401, Who.withToken("unknown.1"), sidecar, DRAIN);
             expect(403, owner, sidecar, "GET /debug/log");
             expect(200, root, sidecar, "GET /debug/log");
@@ -479,8 +481,8 @@ class OwnershipIT {
     @Test
     void agentWithoutAStoreAndWithoutAUserServesDiagnostics() {
         start("sidecar", sidecar, "--join=127.0.0.1:" + voter);
-        callers.awaitStatus(200, Who.NOBODY, sidecar, "GET /debug/config");
-        expect(200, Who.NOBODY, sidecar, Callers.register("payments", "p1"));
+        callers.awaitStatus(200, Who.ANONYMOUS, sidecar, "GET /debug/config");
+        expect(200, Who.ANONYMOUS, sidecar, Callers.register("payments", "p1"));
     }
 
     @Test
@@ -494,6 +496,6 @@ class OwnershipIT {
         callers.awaitStatus(200, Who.LOCAL, ports.get(4), "GET /livez");
         start("sidecar", sidecar, "--join=127.0.0.1:" + ports.get(4));
         callers.awaitStatus(200, Who.LOCAL, sidecar, "GET /v1/agent");
-        expect(503, Who.NOBODY, sidecar, "GET /debug/config");
+        expect(503, Who.ANONYMOUS, sidecar, "GET /debug/config");
     }
 }

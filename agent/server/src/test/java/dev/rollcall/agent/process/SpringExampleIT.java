@@ -8,6 +8,7 @@ import dev.rollcall.registry.fixture.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -58,8 +59,37 @@ class SpringExampleIT {
         }
     }
 
-    private static Program spring(int port, AgentProcess agent) throws IOException {
-        return Program.start(List.of(
+    @Test
+    void applicationRegistersWithItsToken(@TempDir Path directory) throws Exception {
+        assumeTrue(Files.exists(JAR), "the Spring example is not built: run mvn -f sidecar-examples/spring package");
+        int port = TestCluster.ports(1).get(0);
+        Callers callers = new Callers(null);
+        try (AgentProcess agent = AgentProcess.singleVoter("n1", directory)
+                .withArguments("--anonymous-hosts=none", "--require-read-permission")) {
+            agent.start();
+            int api = agent.clientPort();
+            new AgentMonitor(api).awaitReady();
+            String[] root = {"--endpoints=127.0.0.1:" + api, "--directory=" + directory.resolve("passwords")};
+            callers.ok(api, "auth", "init", root[0], root[1]);
+            callers.ok(api, "auth", "grant-service", "hello", root[0], root[1]);
+            String token = callers.ok(api, "token", "create", "hello", root[0], root[1]);
+            try (Program application = spring(port, agent, "--spring.cloud.consul.discovery.acl-token=" + token)) {
+                Await.until(
+                        "the application is called by name",
+                        () -> responses(port).equals(Set.of(hello(port))));
+                application.signal("TERM");
+                Await.until(
+                        "it is deregistered",
+                        () -> new AgentMonitor(api)
+                                .get("/v1/services/hello/history?token=" + token)
+                                .body()
+                                .matches(".*\"deregistered\"[^}]*\"user\":\"hello\".*"));
+            }
+        }
+    }
+
+    private static Program spring(int port, AgentProcess agent, String... more) throws IOException {
+        List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
@@ -68,6 +98,8 @@ class SpringExampleIT {
                 JAR.toString(),
                 "--server.port=" + port,
                 "--spring.cloud.consul.port=" + agent.clientPort()));
+        command.addAll(List.of(more));
+        return Program.start(command);
     }
 
     private static String hello(int port) {

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Opens the web page of an agent in a browser. Skipped if Chromium is not installed. */
-@LongTest(seconds = 25)
+@LongTest(seconds = 40)
 class WebPageIT {
     /** Would be bold, and not visible as text, if the page used it as HTML. */
     private static final String MARKUP = "<b>7</b>";
@@ -109,6 +109,44 @@ class WebPageIT {
             awaitText(browser, "Not connected");
             voter.start();
             awaitText(browser, "Live");
+        }
+    }
+
+    @Test
+    void showsAndChangesWhatItsUserMay(@TempDir Path directory) throws Exception {
+        int port = ports.get(0);
+        String address = "http://127.0.0.1:" + port;
+        Callers callers = new Callers(null);
+        try (AgentProcess voter = agent(
+                        directory,
+                        "n1",
+                        address,
+                        "--initial-cluster=n1=http://127.0.0.1:" + ports.get(1),
+                        "--data-dir=" + directory.resolve("n1"),
+                        "--anonymous-hosts=none",
+                        "--require-read-permission");
+                Browser browser = new Browser()) {
+            voter.start();
+            new AgentMonitor(port).awaitReady();
+            callers.send(Callers.Who.LOCAL, port, Callers.register("hidden", "h1"));
+            callers.addUser(Callers.Who.LOCAL, port, "alice", "READWRITE", "rollcall/instances/web/");
+            callers.ok(port, "auth", "init", "--endpoints=" + address, "--directory=" + directory.resolve("passwords"));
+            browser.open(address + "/ui");
+            awaitText(browser, "This agent shows its services to users only");
+            browser.click("//div[@id='banner']//button[.='Log in']");
+            browser.type("//dialog//input[@autocomplete='username']", "alice");
+            browser.type("//dialog//input[@type='password']", "alice");
+            browser.click("//dialog//button[.='Log in']");
+            awaitText(browser, "1 of 1 instances healthy");
+            assertFalse(browser.text().contains("hidden"));
+
+            browser.click("//a[.='web']");
+            awaitText(browser, "1 of 1 healthy");
+            browser.click("//button[.='Drain']");
+            browser.click("//dialog//button[.='Drain']");
+            awaitText(browser, "user alice");
+            browser.click("//button[.='Log out alice']");
+            awaitText(browser, "This agent shows its services to users only");
         }
     }
 

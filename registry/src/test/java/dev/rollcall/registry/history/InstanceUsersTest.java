@@ -1,0 +1,56 @@
+package dev.rollcall.registry.history;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceDetails;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.InstanceUsers;
+import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.port.KeyValue;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** The users in the events of the history. */
+class InstanceUsersTest {
+    private static final String KEY = "rollcall/instances/web/a";
+
+    private final InstanceTracker tracker = new InstanceTracker(10);
+    private long revision;
+
+    private InstanceChange apply(String key, String value) {
+        return tracker.apply(new KeyValue.Change(new KeyValue.Pair(key, value, 1, ++revision, 7), value.isEmpty()))
+                .change();
+    }
+
+    private String put(Status status, String drainUser) {
+        Instance instance = Instance.builder("web", "a", new AgentIdentity("n1", 1))
+                .address("10.0.0.1", 80)
+                .status(status)
+                .details(new InstanceDetails("", List.of(), "", "", new InstanceUsers("alice", drainUser)))
+                .build();
+        InstanceChange change = apply(KEY, InstanceRecord.encode(instance).encode());
+        return change.type().text() + " " + change.user();
+    }
+
+    @Test
+    void namesTheUsersOfRequestsButNotOfChecks() {
+        assertEquals("registered alice", put(Status.PASSING, ""));
+        assertEquals("draining bob", put(Status.DRAINING, "bob"));
+        assertEquals("passing carol", put(Status.PASSING, "carol"));
+        assertEquals("critical ", put(Status.CRITICAL, "carol"));
+        assertEquals("draining dave", put(Status.DRAINING, "dave"));
+        assertEquals("dave", apply(KEY, "").user());
+    }
+
+    @Test
+    void storesAConfirmationAsATypeThatEarlierReleasesKnow() {
+        InstanceChange change = apply("rollcall/instances/web", "{\"lossConfirmed\":\"now\",\"user\":\"bob\"}");
+        HistoryEvent event = HistoryEvent.of(1, 2, false, change);
+        assertEquals(EventType.CONFIRMED, change.type());
+        assertEquals("bob", change.user());
+        assertEquals("deregistered", event.encode().getString("event"));
+        assertEquals(event, HistoryEvent.decode(event.encode()));
+    }
+}
