@@ -10,6 +10,7 @@ import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /** The users in the events of the history. */
@@ -20,7 +21,8 @@ class InstanceUsersTest {
     private long revision;
 
     private InstanceChange apply(String key, String value) {
-        return tracker.apply(new KeyValue.Change(new KeyValue.Pair(key, value, 1, ++revision, 7), value.isEmpty()))
+        return Objects.requireNonNull(tracker.apply(
+                        new KeyValue.Change(new KeyValue.Pair(key, value, 1, ++revision, 7), value.isEmpty())))
                 .change();
     }
 

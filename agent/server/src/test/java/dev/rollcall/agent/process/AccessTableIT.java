@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -90,8 +91,8 @@ class AccessTableIT {
             }
             List<String> faults = new ArrayList<>();
             for (int port : ports.subList(0, 4)) {
-                callers.awaitStatus(200, tokens.get("root"), port, "GET /v1/services");
-                Trial trial = new Trial(callers, port, tokens.get("root"));
+                callers.awaitStatus(200, Objects.requireNonNull(tokens.get("root")), port, "GET /v1/services");
+                Trial trial = new Trial(callers, port, Objects.requireNonNull(tokens.get("root")));
                 trial.requireAllRoutes();
                 for (Row row : table()) {
                     for (int column = 0; column < COLUMNS.size(); column++) {
@@ -102,7 +103,9 @@ class AccessTableIT {
                         }
                         // As in etcd, its JSON API ignores certificates.
                         String actual = trial.outcome(
-                                row, (row.request().contains(" /v3") ? tokens : users).get(name), expected);
+                                row,
+                                Objects.requireNonNull((row.request().contains(" /v3") ? tokens : users).get(name)),
+                                expected);
                         if (!actual.equals(expected)) {
                             faults.add("agent " + ports.indexOf(port) + ", " + name + ", " + row.request() + ": "
                                     + actual + " instead of " + expected);

@@ -45,17 +45,18 @@ final class Callers {
      * A caller.
      *
      * @param certificate name of its files
+     * @param token empty for none
      */
-    record Who(String host, String certificate, @Nullable String token) {
-        static final Who LOCAL = new Who("127.0.0.1", "agent", null);
-        static final Who ANONYMOUS = new Who(REMOTE, "agent", null);
+    record Who(String host, String certificate, String token) {
+        static final Who LOCAL = new Who("127.0.0.1", "agent", "");
+        static final Who ANONYMOUS = new Who(REMOTE, "agent", "");
 
         static Who withToken(String token) {
             return new Who(REMOTE, "agent", token);
         }
 
         static Who withCertificate(String user) {
-            return new Who(REMOTE, "client-" + user, null);
+            return new Who(REMOTE, "client-" + user, "");
         }
     }
 
@@ -78,12 +79,8 @@ final class Callers {
         String[] parts = request.split(" ", 3);
         HttpRequest.Builder builder = HttpRequest.newBuilder(URI.create(url(who.host(), port) + parts[1]))
                 .timeout(Duration.ofSeconds(60))
-                .method(
-                        parts[0],
-                        parts.length < 3
-                                ? HttpRequest.BodyPublishers.noBody()
-                                : HttpRequest.BodyPublishers.ofString(parts[2]));
-        if (who.token() != null) {
+                .method(parts[0], HttpRequest.BodyPublishers.ofString(parts.length < 3 ? "" : parts[2]));
+        if (!who.token().isEmpty()) {
             builder.header("Authorization", "Bearer " + who.token());
         }
         if (headers.length > 0) {

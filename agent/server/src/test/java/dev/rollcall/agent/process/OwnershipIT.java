@@ -213,7 +213,9 @@ class OwnershipIT {
         asRoot("token", "revoke", revoked.token());
         String list = asRoot("token", "list", "payments");
         assertTrue(
-                list.contains("a job") && list.contains(TokenFormats.idOf(kept.token())) && !list.contains("rct_"),
+                list.contains("a job")
+                        && list.contains(String.valueOf(TokenFormats.idOf(kept.token())))
+                        && !list.contains("rct_"),
                 list);
         assertEquals(
                 1,
