@@ -100,7 +100,7 @@ public final class Gate {
     /** Fails with a {@link RejectedException} unless the request has valid credentials or needs none. */
     Future<Rights> rights(RoutingContext context, boolean forChange) {
         return find(context, forChange)
-                .transform((rights, cause) -> cause == null && rights != Rights.NONE
+                .transform((rights, cause) -> cause == null && rights != GrantedRights.NONE
                         ? Future.succeededFuture(rights)
                         : Future.failedFuture(cause == null ? withoutCredentials(context) : failure(context, cause)));
     }
@@ -114,9 +114,9 @@ public final class Gate {
         return users.authentication().isEnabled()
                 ? identities
                         .ofAgent(false)
-                        .map(rights -> rights == Rights.NONE ? Rights.UNLIMITED : rights)
-                        .otherwise(Rights.UNLIMITED)
-                : Future.succeededFuture(Rights.UNLIMITED);
+                        .map(rights -> rights == GrantedRights.NONE ? GrantedRights.UNLIMITED : rights)
+                        .otherwise(GrantedRights.UNLIMITED)
+                : Future.succeededFuture(GrantedRights.UNLIMITED);
     }
 
     private RejectedException withoutCredentials(RoutingContext context) {
@@ -214,7 +214,7 @@ public final class Gate {
         }
         return identities
                 .ofAgent(true)
-                .compose(own -> own == Rights.NONE
+                .compose(own -> own == GrantedRights.NONE
                         ? Future.failedFuture(EtcdError.USER_EMPTY.exception())
                         : own.allows(Rights.Action.WRITE, service))
                 .compose(allowed -> allowed
@@ -264,10 +264,12 @@ public final class Gate {
         return identities
                 .of(caller(context), true)
                 .compose(rights -> {
-                    if (rights == Rights.UNLIMITED && !users.authentication().isKnown() && identities.wasReferred()) {
+                    if (rights == GrantedRights.UNLIMITED
+                            && !users.authentication().isKnown()
+                            && identities.wasReferred()) {
                         return Future.failedFuture(EtcdError.NOT_SUPPORTED_FOR_LEARNER.exception());
                     }
-                    return rights == Rights.NONE
+                    return rights == GrantedRights.NONE
                             ? Future.failedFuture(
                                     refuse(
                                             context,

@@ -19,6 +19,12 @@ import java.util.function.Predicate;
  */
 record GrantedRights(String user, boolean root, NavigableMap<String, String> read, NavigableMap<String, String> write)
         implements Rights {
+    /** Those of every caller while authentication is disabled. */
+    static final Rights UNLIMITED = root("");
+
+    /** Those of a caller without credentials. */
+    static final Rights NONE = of(IdentifyResponse.getDefaultInstance());
+
     static GrantedRights root(String user) {
         return new GrantedRights(user, true, Collections.emptyNavigableMap(), Collections.emptyNavigableMap());
     }

@@ -84,7 +84,7 @@ final class Identities {
                         || TokenFormats.Forwarded.parse(token) != null
                         || !isHeaderValue(token))) {
             return of(ANONYMOUS, forChange)
-                    .compose(anonymous -> anonymous.equals(Rights.UNLIMITED)
+                    .compose(anonymous -> anonymous.equals(GrantedRights.UNLIMITED)
                             ? Future.succeededFuture(anonymous)
                             : Future.failedFuture(EtcdError.INVALID_AUTH_TOKEN.exception()));
         }
@@ -142,7 +142,7 @@ final class Identities {
         Known last = known.get(key);
         return last == null
                         || last.isExpired()
-                        || (last.rights() == Rights.UNLIMITED
+                        || (last.rights() == GrantedRights.UNLIMITED
                                 && users.authentication().isEnabled())
                 ? null
                 : last;
@@ -157,7 +157,7 @@ final class Identities {
         asked.onComplete(now -> {
             pending.decrementAndGet();
             if (now.succeeded()) {
-                state.set(now.result().rights() != Rights.UNLIMITED);
+                state.set(now.result().rights() != GrantedRights.UNLIMITED);
                 keep(key, now.result());
             } else if (StoreErrors.isDenied(now.cause())) {
                 state.set(true);
@@ -173,11 +173,11 @@ final class Identities {
                     Known still = usable(key);
                     if (StoreErrors.isDenied(cause) || (still == null && state.isEnabled())) {
                         return key.equals(ANONYMOUS) && state.isKnown()
-                                ? Future.succeededFuture(Rights.NONE)
+                                ? Future.succeededFuture(GrantedRights.NONE)
                                 : Future.failedFuture(cause);
                     }
                     Known fallback = still == null
-                            ? new Known(Rights.UNLIMITED, 0)
+                            ? new Known(GrantedRights.UNLIMITED, 0)
                             : new Known(still.rights(), still.expiresMs());
                     keep(key, fallback);
                     return Future.succeededFuture(fallback.rights());
@@ -215,15 +215,15 @@ final class Identities {
 
     private static Rights rights(IdentifyResponse identity) {
         return !identity.getEnabled()
-                ? Rights.UNLIMITED
-                : identity.getUser().isEmpty() ? Rights.NONE : GrantedRights.of(identity);
+                ? GrantedRights.UNLIMITED
+                : identity.getUser().isEmpty() ? GrantedRights.NONE : GrantedRights.of(identity);
     }
 
     /** Asks without credentials first, because etcd refuses an unknown token even while authentication is disabled. */
     private Future<Rights> probe(Object key, EtcdClient client, @Nullable Known last) {
         return ProbedRights.read(
                         new EtcdClient(vertx, new TokenBackend(users.clients(), ANONYMOUS)), InstanceRecord.INSTANCES)
-                .map(Rights.UNLIMITED)
+                .map(GrantedRights.UNLIMITED)
                 .recover(cause ->
                         !StoreErrors.isDenied(cause) ? Future.failedFuture(cause) : probeUser(key, client, last));
     }
@@ -248,7 +248,7 @@ final class Identities {
     /** etcd tells no agent the permissions of another user, but its user root always has all. */
     private Future<Rights> ofCertificate(@Nullable String name) {
         if (name == null) {
-            return Future.succeededFuture(Rights.NONE);
+            return Future.succeededFuture(GrantedRights.NONE);
         }
         if (name.equals("root")) {
             return Future.succeededFuture(GrantedRights.root(name));

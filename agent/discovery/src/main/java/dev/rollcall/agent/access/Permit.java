@@ -38,7 +38,7 @@ public final class Permit {
 
     /** Returns the name for records and history; empty for the user of this agent. */
     public String user() {
-        return rights.user().isEmpty() && rights != Rights.UNLIMITED && !gate.actsAsAgent(context)
+        return rights.user().isEmpty() && rights != GrantedRights.UNLIMITED && !gate.actsAsAgent(context)
                 ? "(token)"
                 : rights.user();
     }

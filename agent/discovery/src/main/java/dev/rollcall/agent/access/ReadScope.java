@@ -80,7 +80,7 @@ public final class ReadScope {
     private <T> Future<T> ask(Function<Rights, Future<T>> question) {
         Gate restricting = gate;
         return restricting == null
-                ? question.apply(Rights.UNLIMITED)
+                ? question.apply(GrantedRights.UNLIMITED)
                 : restricting
                         .rights(context, false)
                         .compose(question)

@@ -1,18 +1,12 @@
 package dev.rollcall.agent.access;
 
-import dev.rollcall.storage.api.IdentifyResponse;
 import io.vertx.core.Future;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Predicate;
 
 /** What one caller may do with services. A service has the permissions of its keys, {@code rollcall/instances/NAME/}. Thread-safe. */
-public interface Rights {
-    /** Those of every caller while authentication is disabled. */
-    Rights UNLIMITED = GrantedRights.root("");
-
-    /** Those of a caller without credentials. */
-    Rights NONE = GrantedRights.of(IdentifyResponse.getDefaultInstance());
+interface Rights {
 
     /** A kind of permission. */
     enum Action {
