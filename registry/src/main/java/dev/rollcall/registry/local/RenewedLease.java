@@ -3,6 +3,7 @@ package dev.rollcall.registry.local;
 import dev.rollcall.net.store.LeaseKeeper;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValueException;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -49,10 +50,20 @@ public final class RenewedLease {
             stopRenewals();
             id = granted;
             keeper = new LeaseKeeper(
-                    loop, grant.ttlSeconds(), () -> store.renew(granted).toCompletionStage(), this::lost);
+                    loop, grant.ttlSeconds(), () -> renew(granted).toCompletionStage(), this::lost);
             keeper.start();
             return null;
         });
+    }
+
+    /** A lease with one key whose permission was revoked is of no use to the other keys, so it counts as lost. */
+    private Future<Long> renew(long lease) {
+        return store.renew(lease)
+                .recover(cause -> cause instanceof KeyValueException refused
+                                && refused.isDenied()
+                                && String.valueOf(cause.getMessage()).endsWith("permission denied")
+                        ? Future.succeededFuture(0L)
+                        : Future.failedFuture(cause));
     }
 
     /** Stops renewing the lease without revoking it, and returns its id. */

@@ -74,6 +74,11 @@ public final class Gate {
         proceed(context, rights(context, true).map(rights -> new Permit(this, context, rights).attach()));
     }
 
+    /** Handler of reads that the store checks itself: refuses a caller that needs credentials and has none. */
+    public void identifyReader(RoutingContext context) {
+        proceed(context, rights(context, false));
+    }
+
     /** Makes a route of lookups identify its caller if they need read permission, for {@link ReadScope#of}. */
     public Route guardLookups(Route route) {
         return !policy.readPermission()
@@ -114,19 +119,13 @@ public final class Gate {
         return users.authentication().isEnabled()
                 ? identities
                         .ofAgent(false)
-                        .map(rights -> rights == GrantedRights.NONE ? GrantedRights.UNLIMITED : rights)
+                        // Each question to etcd would need a quorum.
+                        .map(rights -> rights instanceof ProbedRights ? GrantedRights.UNLIMITED : rights)
                         .otherwise(GrantedRights.UNLIMITED)
                 : Future.succeededFuture(GrantedRights.UNLIMITED);
     }
 
     private RejectedException withoutCredentials(RoutingContext context) {
-        if (caller(context).hasCredentials()) {
-            return refuse(
-                    context,
-                    401,
-                    "",
-                    "this agent has no --agent-user, so it cannot ask for the permissions of a certificate: send a token");
-        }
         return refuse(
                 context,
                 401,
@@ -145,6 +144,13 @@ public final class Gate {
         }
         int status = StoreErrors.status(cause);
         String name = Objects.toString(caller(context).commonName(), "");
+        if (!name.isEmpty() && EtcdError.USER_EMPTY.matches(cause)) {
+            return refuse(
+                    context,
+                    401,
+                    name,
+                    "this agent has no --agent-user, so it cannot ask for the permissions of a certificate: send a token");
+        }
         if (status == 401 && name.isEmpty()) {
             return refuse(
                     context,
@@ -214,9 +220,7 @@ public final class Gate {
         }
         return identities
                 .ofAgent(true)
-                .compose(own -> own == GrantedRights.NONE
-                        ? Future.failedFuture(EtcdError.USER_EMPTY.exception())
-                        : own.allows(Rights.Action.WRITE, service))
+                .compose(own -> Identities.within(Identities.FALLBACK_MS, own.allows(Rights.Action.WRITE, service)))
                 .compose(allowed -> allowed
                         ? Future.<Void>succeededFuture()
                         : Future.failedFuture(EtcdError.PERMISSION_DENIED.exception()))

@@ -17,6 +17,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Asks the store for the rights of callers, and keeps them. Lookups use them for a few seconds; changes ask again. While no
- * member responds, the last rights hold. Refused credentials are not kept, so that they cannot displace valid ones. Thread-safe.
+ * member responds, the last rights hold; so that those are recent, idle ones are checked or dropped each minute. Refused credentials are not kept, so that they cannot displace valid ones. Thread-safe.
  */
 final class Identities {
     static final int MAX_CALLERS = 1_000;
@@ -40,6 +41,7 @@ final class Identities {
     /** Older rights are not used before the store was asked. */
     private static final long USABLE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+    private static final long REVIEW_MS = 60_000;
     private static final int MAX_TOKEN = 4_096;
     private static final Caller ANONYMOUS = new Caller(Caller.Kind.CLIENT, "", null, null);
 
@@ -48,17 +50,23 @@ final class Identities {
     private final Map<Object, Known> known = new ConcurrentHashMap<>();
     private final AtomicInteger pending = new AtomicInteger();
 
+    private final AtomicBoolean reviewed = new AtomicBoolean();
     private volatile boolean referred;
+    /** Until when the store is taken to lack {@link EtcdMethod#IDENTIFY}. */
+    private volatile long probedUntilNanos = System.nanoTime();
 
     private enum Own {
         AGENT,
         READER
     }
 
-    /** @param expiresMs end of the token; 0 for none */
-    private record Known(Rights rights, long expiresMs, long askedNanos, AtomicBoolean refreshing) {
-        Known(Rights rights, long expiresMs) {
-            this(rights, expiresMs, System.nanoTime(), new AtomicBoolean());
+    /**
+     * @param expiresMs end of the token; 0 for none
+     * @param confirmed false if the store has not responded to the last question
+     */
+    private record Known(Rights rights, long expiresMs, boolean confirmed, long askedNanos, AtomicBoolean refreshing) {
+        Known(Rights rights, long expiresMs, boolean confirmed) {
+            this(rights, expiresMs, confirmed, System.nanoTime(), new AtomicBoolean());
         }
 
         boolean isExpired() {
@@ -129,7 +137,10 @@ final class Identities {
     private Future<Rights> of(Object key, Supplier<Backend> backend, boolean forChange) {
         Known last = usable(key);
         long ageNanos = last == null ? Long.MAX_VALUE : System.nanoTime() - last.askedNanos();
-        if (last == null || forChange || ageNanos > USABLE_NANOS) {
+        // Without authentication, a store that hangs must not delay each change.
+        if (last == null
+                || (forChange && (last.confirmed() || last.rights() != GrantedRights.UNLIMITED))
+                || ageNanos > USABLE_NANOS) {
             return refresh(key, backend.get(), last);
         }
         if (ageNanos > CURRENT_NANOS && last.refreshing().compareAndSet(false, true)) {
@@ -151,7 +162,8 @@ final class Identities {
     private Future<Rights> refresh(Object key, Backend backend, @Nullable Known last) {
         AuthenticationState state = users.authentication();
         boolean hasFallback = last != null || !state.isEnabled() || (key == Own.AGENT);
-        Future<Known> asked = pending.incrementAndGet() > MAX_PENDING
+        // Unknown tokens must not keep the store from being asked about known ones.
+        Future<Known> asked = pending.incrementAndGet() > MAX_PENDING && last == null
                 ? Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception())
                 : ask(key, new EtcdClient(vertx, backend), last);
         asked.onComplete(now -> {
@@ -177,8 +189,8 @@ final class Identities {
                                 : Future.failedFuture(cause);
                     }
                     Known fallback = still == null
-                            ? new Known(GrantedRights.UNLIMITED, 0)
-                            : new Known(still.rights(), still.expiresMs());
+                            ? new Known(GrantedRights.UNLIMITED, 0, false)
+                            : new Known(still.rights(), still.expiresMs(), false);
                     keep(key, fallback);
                     return Future.succeededFuture(fallback.rights());
                 });
@@ -196,7 +208,36 @@ final class Identities {
         return outcome.future().onComplete(ended -> caller.owner().cancelTimer(timer));
     }
 
+    /** Long-lived tokens and certificates are checked again. That would prolong the token of a login, which is dropped instead. */
+    void review(long idleNanos) {
+        long now = System.nanoTime();
+        List<Caller> idle = known.entrySet().stream()
+                .filter(entry -> now - entry.getValue().askedNanos() >= idleNanos)
+                .map(Map.Entry::getKey)
+                .filter(Caller.class::isInstance)
+                .map(Caller.class::cast)
+                .toList();
+        if (idle.isEmpty()) {
+            return;
+        }
+        ask(ANONYMOUS, new EtcdClient(vertx, new TokenBackend(users.clients(), ANONYMOUS)), null)
+                .onSuccess(anonymous -> {
+                    Future<?> previous = Future.succeededFuture();
+                    for (Caller caller : idle) {
+                        boolean durable = caller.commonName() != null || TokenFormats.idOf(caller.token()) != null;
+                        if (durable && anonymous.rights() != GrantedRights.UNLIMITED) {
+                            previous = previous.transform(ended -> of(caller, true));
+                        } else {
+                            known.remove(caller);
+                        }
+                    }
+                });
+    }
+
     private void keep(Object key, Known now) {
+        if (key instanceof Caller && reviewed.compareAndSet(false, true)) {
+            vertx.setPeriodic(REVIEW_MS, id -> review(TimeUnit.MILLISECONDS.toNanos(REVIEW_MS)));
+        }
         if (known.put(key, now) == null && known.size() > MAX_CALLERS) {
             known.entrySet().stream()
                     .filter(entry -> entry.getKey() instanceof Caller)
@@ -206,11 +247,22 @@ final class Identities {
     }
 
     private Future<Known> ask(Object key, EtcdClient client, @Nullable Known last) {
-        return client.call(EtcdMethod.IDENTIFY, IdentifyRequest.getDefaultInstance(), IdentifyResponse.parser())
-                .map(identity -> new Known(rights(identity), identity.getExpiresMs()))
-                .recover(cause -> cause instanceof EtcdException error && error.code() == GrpcStatus.UNIMPLEMENTED
-                        ? probe(key, client, last).map(rights -> new Known(rights, 0))
-                        : Future.failedFuture(cause));
+        Supplier<Future<Known>> probed = () -> probe(key, client, last).map(rights -> new Known(rights, 0, true));
+        if (System.nanoTime() - probedUntilNanos < 0) {
+            return probed.get();
+        }
+        IdentifyRequest request = IdentifyRequest.newBuilder()
+                .setRequireUser(!key.equals(ANONYMOUS))
+                .build();
+        return client.call(EtcdMethod.IDENTIFY, request, IdentifyResponse.parser())
+                .map(identity -> new Known(rights(identity), identity.getExpiresMs(), true))
+                .recover(cause -> {
+                    if (cause instanceof EtcdException error && error.code() == GrpcStatus.UNIMPLEMENTED) {
+                        probedUntilNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(REVIEW_MS);
+                        return probed.get();
+                    }
+                    return Future.failedFuture(cause);
+                });
     }
 
     private static Rights rights(IdentifyResponse identity) {

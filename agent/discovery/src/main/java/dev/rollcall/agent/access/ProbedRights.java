@@ -8,6 +8,7 @@ import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.storage.api.AuthRoleListRequest;
 import dev.rollcall.storage.api.AuthRoleListResponse;
 import dev.rollcall.storage.api.DeleteRangeRequest;
+import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
@@ -18,11 +19,11 @@ import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import java.util.Base64;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -31,12 +32,17 @@ import org.jspecify.annotations.Nullable;
  * effect, which the store refuses or not. While the store is away, the last answers hold.
  */
 final class ProbedRights implements Rights {
+    /** Of each action, so that lookups do not displace what a drain needs. */
     private static final int MAX_ANSWERS = 32;
+
+    private static final int MAX_PROBES = 256;
     private static final int PARALLEL_PROBES = 32;
 
     private final EtcdClient client;
     private final String user;
     private final Map<Question, Answer> answers = new ConcurrentHashMap<>();
+
+    private final AtomicInteger probes = new AtomicInteger();
 
     private record Question(Action action, String prefix) {}
 
@@ -97,7 +103,8 @@ final class ProbedRights implements Rights {
     @Override
     public Future<Predicate<String>> select(Action action, Collection<String> services) {
         List<String> distinct = services.stream().distinct().toList();
-        Future<Boolean> all = distinct.size() > 1 ? coversAll(action) : Future.succeededFuture(false);
+        Future<Boolean> all =
+                action == Action.READ || distinct.size() > 1 ? coversAll(action) : Future.succeededFuture(false);
         return all.compose(covered -> covered ? Future.succeededFuture(service -> true) : each(action, distinct));
     }
 
@@ -121,37 +128,50 @@ final class ProbedRights implements Rights {
 
     @Override
     public Future<Boolean> isRoot() {
-        return outcome(
-                client.call(
-                        EtcdMethod.ROLE_LIST, AuthRoleListRequest.getDefaultInstance(), AuthRoleListResponse.parser()),
-                Identities.TIMEOUT_MS);
+        return Identities.within(
+                Identities.TIMEOUT_MS,
+                outcome(client.call(
+                        EtcdMethod.ROLE_LIST,
+                        AuthRoleListRequest.getDefaultInstance(),
+                        AuthRoleListResponse.parser())));
     }
 
     private Future<Boolean> ask(Question question) {
         Answer known = answers.get(question);
         boolean read = question.action() == Action.READ;
-        if (known != null && read && System.nanoTime() - known.nanos() < Identities.CURRENT_NANOS) {
+        long now = System.nanoTime();
+        // One lookup asks again. Those that arrive meanwhile use the last answer.
+        if (known != null
+                && read
+                && (now - known.nanos() < Identities.CURRENT_NANOS
+                        || !answers.replace(question, known, new Answer(known.allowed(), now)))) {
             return Future.succeededFuture(known.allowed());
         }
-        return outcome(
-                        read ? read(client, question.prefix()) : write(question.prefix()),
-                        known == null ? Identities.TIMEOUT_MS : Identities.FALLBACK_MS)
-                .recover(cause -> known == null ? Future.failedFuture(cause) : Future.succeededFuture(known.allowed()))
-                .onSuccess(allowed -> remember(question, allowed));
+        if (probes.incrementAndGet() > MAX_PROBES) {
+            probes.decrementAndGet();
+            return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
+        }
+        Future<?> probe = (read ? read(client, question.prefix()) : write(question.prefix()))
+                .onComplete(ended -> probes.decrementAndGet());
+        Future<Boolean> answer = outcome(probe).onSuccess(allowed -> remember(question, allowed));
+        return Identities.within(known == null ? Identities.TIMEOUT_MS : Identities.FALLBACK_MS, answer)
+                .recover(cause -> known == null ? Future.failedFuture(cause) : Future.succeededFuture(known.allowed()));
     }
 
     private void remember(Question question, boolean allowed) {
-        if (answers.size() >= MAX_ANSWERS && !answers.containsKey(question)) {
+        if (answers.put(question, new Answer(allowed, System.nanoTime())) == null) {
             answers.entrySet().stream()
-                    .min(Comparator.comparingLong(entry -> entry.getValue().nanos()))
-                    .ifPresent(oldest -> answers.remove(oldest.getKey()));
+                    .filter(entry -> entry.getKey().action() == question.action()
+                            && !entry.getKey().prefix().equals(InstanceRecord.INSTANCES))
+                    .map(entry -> Map.entry(entry.getKey(), entry.getValue().nanos()))
+                    .sorted(Map.Entry.<Question, Long>comparingByValue().reversed())
+                    .skip(MAX_ANSWERS)
+                    .forEach(old -> answers.remove(old.getKey()));
         }
-        answers.put(question, new Answer(allowed, System.nanoTime()));
     }
 
-    private static Future<Boolean> outcome(Future<?> probe, long timeoutMs) {
-        return Identities.within(timeoutMs, probe)
-                .map(true)
+    private static Future<Boolean> outcome(Future<?> probe) {
+        return probe.map(true)
                 .recover(cause ->
                         StoreErrors.isDenied(cause) ? Future.succeededFuture(false) : Future.failedFuture(cause));
     }

@@ -194,10 +194,12 @@ public final class AgentSessions {
         private final @Nullable Backend creator;
         private final List<EtcdClient> clients;
         private final AtomicBoolean warned = new AtomicBoolean();
+        private volatile boolean leasesChecked;
 
         Tracked(Session session, int graceReviews, @Nullable Backend creator) {
             this.creator = creator;
             this.clients = users.acquire(creator);
+            this.leasesChecked = graceReviews == 0 || session.lockDelayLease() == 0;
             this.session = session;
             this.graceReviews = graceReviews;
         }
@@ -207,7 +209,7 @@ public final class AgentSessions {
                 LeaseKeeper created = new LeaseKeeper(
                         loop,
                         Sessions.AGENT_TTL_SECONDS,
-                        () -> SessionUsers.asAny(clients, client -> Sessions.renew(client, session))
+                        () -> SessionUsers.asAny(clients, this::renew)
                                 .onFailure(this::warnIfDenied)
                                 .map(alive -> alive ? Sessions.AGENT_TTL_SECONDS : 0L)
                                 .toCompletionStage(),
@@ -216,6 +218,17 @@ public final class AgentSessions {
                 loop.run(created::renewNow);
             }
             observe();
+        }
+
+        /** The record of an adopted session can name any lease, which this agent must not keep alive. */
+        private Future<Boolean> renew(EtcdClient client) {
+            Future<Boolean> own = leasesChecked
+                    ? Future.succeededFuture(true)
+                    : new SessionEnd(client, session).hasOnlyMarkers(session.lockDelayLease());
+            return own.compose(checked -> {
+                leasesChecked = checked;
+                return checked ? Sessions.renew(client, session) : Future.succeededFuture(false);
+            });
         }
 
         private void warnIfDenied(Throwable cause) {

@@ -38,10 +38,11 @@ record SessionEnd(EtcdClient client, Session session) {
 
     /** Any writer of sessions can name any lease in a record, for example one of instances that the user of this agent may delete. */
     private Future<Void> revokeMarkers(long lease) {
-        return keys(lease)
-                .compose(keys -> keys.stream().allMatch(key -> key.startsWith(StoreKeys.LOCK_DELAYS))
-                        ? revoke(lease)
-                        : Future.succeededFuture());
+        return hasOnlyMarkers(lease).compose(own -> own ? revoke(lease) : Future.succeededFuture());
+    }
+
+    Future<Boolean> hasOnlyMarkers(long lease) {
+        return keys(lease).map(keys -> keys.stream().allMatch(key -> key.startsWith(StoreKeys.LOCK_DELAYS)));
     }
 
     private Future<List<ByteString>> keys(long lease) {

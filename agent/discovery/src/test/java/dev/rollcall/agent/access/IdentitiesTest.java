@@ -101,6 +101,20 @@ class IdentitiesTest {
     }
 
     @Test
+    void idleRightsDoNotOutlastTheirRevocation() {
+        for (String token : List.of("rct_kept_1", "rct_revoked_1", "login")) {
+            Await.value(ask(token));
+        }
+        store = token -> token.contains("revoked")
+                ? Future.failedFuture(EtcdError.INVALID_AUTH_TOKEN.exception())
+                : owner(token);
+        loop.runOnContext(task -> identities.review(0));
+        Await.until("two are dropped", () -> identities.size() == 1);
+        store = token -> Future.failedFuture(EtcdError.STOPPED.exception());
+        assertEquals("rct_kept_1", Await.value(ask("rct_kept_1")));
+    }
+
+    @Test
     void keepsALimitedNumberOfCallers() {
         for (int i = 0; i < Identities.MAX_CALLERS + 10; i++) {
             Await.value(ask("t" + i));
@@ -110,11 +124,15 @@ class IdentitiesTest {
 
     @Test
     void refusesFurtherCallersWhileTheStoreIsSilent() {
-        store = token -> Promise.<IdentifyResponse.Builder>promise().future();
+        Await.value(ask("revoked"));
+        store = token -> token.equals("revoked")
+                ? Future.failedFuture(EtcdError.INVALID_AUTH_TOKEN.exception())
+                : Promise.<IdentifyResponse.Builder>promise().future();
         for (int i = 0; i < Identities.MAX_PENDING; i++) {
             var unused = ask("t" + i);
         }
         assertEquals(EtcdError.TOO_MANY_REQUESTS.text(), Await.value(ask("late")));
-        assertEquals(Identities.MAX_PENDING, calls.get());
+        assertEquals(EtcdError.INVALID_AUTH_TOKEN.text(), Await.value(ask("revoked")));
+        assertEquals(Identities.MAX_PENDING + 2, calls.get());
     }
 }

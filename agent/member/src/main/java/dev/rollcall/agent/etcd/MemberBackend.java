@@ -33,6 +33,7 @@ import dev.rollcall.storage.api.DowngradeRequest;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.HashKVRequest;
+import dev.rollcall.storage.api.IdentifyRequest;
 import dev.rollcall.storage.api.LeaseGrantRequest;
 import dev.rollcall.storage.api.LeaseTimeToLiveRequest;
 import dev.rollcall.storage.api.MemberAddRequest;
@@ -189,7 +190,7 @@ public final class MemberBackend implements Backend, AutoCloseable {
             return maintenance.status(Requests.parse(StatusRequest.parser(), body), context);
         }
         if (method == EtcdMethod.IDENTIFY) {
-            return identities.identify(context);
+            return identities.identify(Requests.parse(IdentifyRequest.parser(), body), context);
         }
         if (method == EtcdMethod.RANGE) {
             RangeRequest range = Requests.parse(RangeRequest.parser(), body);

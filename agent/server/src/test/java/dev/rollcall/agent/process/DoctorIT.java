@@ -115,7 +115,7 @@ class DoctorIT {
     }
 
     @Test
-    void findsReadUserThatMayNotReadServices(@TempDir Path directory) throws Exception {
+    void findsUserThatMayNotReadServices(@TempDir Path directory) throws Exception {
         int port = TestCluster.ports(1).get(0);
         Path password = Files.writeString(directory.resolve("password"), "secret");
         try (AgentProcess voter = AgentProcess.singleVoter("n1", directory);
@@ -126,10 +126,8 @@ class DoctorIT {
                                 "--name=c1",
                                 "--join=127.0.0.1:" + voter.clientPort(),
                                 "--listen-client-urls=http://127.0.0.1:" + port,
-                                "--agent-user=root",
-                                "--agent-password-file=" + password,
-                                "--read-user=app",
-                                "--read-password-file=" + password))) {
+                                "--agent-user=app",
+                                "--agent-password-file=" + password))) {
             voter.start();
             new AgentMonitor(voter.clientPort()).awaitReady();
             String auth = "http://127.0.0.1:" + voter.clientPort() + "/v3/auth/";
@@ -138,10 +136,9 @@ class DoctorIT {
             post(auth + "user/grant", "{\"user\":\"root\",\"role\":\"root\"}");
             post(auth + "enable", "{}");
             client.start();
-            new AgentMonitor(port).awaitReady();
-            assertProblem(
-                    " is not ready: it has not loaded the services", "doctor", "--endpoints", "127.0.0.1:" + port);
-            Await.until("the log names the flag", () -> client.log().contains("--read-user"));
+            new Callers(null).awaitStatus(200, Callers.Who.LOCAL, port, "GET /v1/agent");
+            assertProblem(" is not ready: ", "doctor", "--endpoints", "127.0.0.1:" + port);
+            Await.until("the log names the command", () -> client.log().contains("auth grant-service"));
         }
     }
 

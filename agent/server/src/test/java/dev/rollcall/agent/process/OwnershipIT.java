@@ -424,6 +424,48 @@ class OwnershipIT {
     }
 
     @Test
+    void revokedServiceLeavesTheLeaseOfTheOthers() {
+        startVoter();
+        setUpUsers();
+        asRoot("auth", "grant-service", "orders", "--for=payments");
+        Who root = token("root");
+        AgentProcess agent = startSidecar();
+        expect(200, Who.LOCAL, sidecar, Callers.register("payments", "p1"));
+        expect(200, Who.LOCAL, sidecar, Callers.register("orders", "o1"));
+        callers.etcd(root, voter, "auth/user/revoke", "{'name':'payments','role':'service-orders'}");
+        Await.until(
+                "orders has expired",
+                () -> expect(200, root, voter, "GET /v1/services/orders/history")
+                        .contains("expired"));
+        assertEquals(List.of("registered payments"), history(root, voter), agent::log);
+    }
+
+    @Test
+    void registrationWaitsForTheFirstLogin() throws Exception {
+        String cluster =
+                "--initial-cluster=n1=http://127.0.0.1:" + ports.get(2) + ",n2=http://127.0.0.1:" + ports.get(3);
+        start("n1", voter, cluster);
+        AgentProcess n2 = start("n2", ports.get(4), cluster);
+        callers.awaitStatus(200, Who.LOCAL, voter, "GET /readyz");
+        setUpUsers();
+        n2.kill();
+        start(
+                "sidecar",
+                sidecar,
+                "--join=127.0.0.1:" + voter,
+                "--agent-user=payments",
+                "--agent-password-file=" + directory.resolve("passwords/payments.password"));
+        callers.awaitStatus(200, Who.LOCAL, sidecar, "GET /v1/agent");
+        expect(200, Who.LOCAL, sidecar, Callers.register("payments", "p1"));
+        n2.start();
+        Await.until(
+                "it is registered",
+                () -> callers.send(Who.LOCAL, voter, "GET /v1/services/payments")
+                        .body()
+                        .contains("p1-"));
+    }
+
+    @Test
     void worksOnEtcd() throws Exception {
         try (RealEtcd etcd = RealEtcd.assume(directory)) {
             String store = "--endpoints=127.0.0.1:" + etcd.port();
@@ -475,6 +517,8 @@ class OwnershipIT {
                     "the agent that may has recorded it",
                     () -> history(owner, sidecar).contains("registered (token)"));
             etcd.signal("STOP");
+            callers.send(Who.LOCAL, voter, "POST /v1/agent/drain");
+            assertTrue(expect(200, Who.LOCAL, voter, "GET /v1/agent").contains("\"status\":\"draining\""));
             callers.send(owner, sidecar, DRAIN);
             assertTrue(expect(200, Who.LOCAL, sidecar, "GET /v1/agent").contains("\"status\":\"draining\""));
         }

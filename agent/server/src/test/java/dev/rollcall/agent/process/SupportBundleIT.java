@@ -69,8 +69,10 @@ class SupportBundleIT {
             post("/v3/auth/enable", "{}");
             String anonymous = directory.resolve("anonymous.zip").toString();
             assertEquals(1, run("support-bundle", anonymous), output::toString);
-            assertTrue(output.toString(StandardCharsets.UTF_8)
-                    .contains("does not return threads.txt: authentication is enabled: send the token of a user"));
+            assertTrue(
+                    output.toString(StandardCharsets.UTF_8)
+                            .contains(
+                                    "does not return threads.txt: authentication is enabled: send the token or the certificate"));
             assertTrue(output.toString(StandardCharsets.UTF_8).contains("set ROLLCALL_USER=NAME:PASSWORD"));
             String guest = directory.resolve("guest.zip").toString();
             assertEquals(1, run("support-bundle", guest, "--user", "guest:" + SECRET), output::toString);

@@ -23,6 +23,8 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Handlers for the local services of this agent: status and draining. */
 final class AgentHandlers {
@@ -75,10 +77,18 @@ final class AgentHandlers {
         Future<List<String>> affected = service != null
                 ? Future.succeededFuture(List.of(service))
                 : services.list().map(all -> all.stream().map(LocalViews::name).toList());
-        affected.compose(permit::require)
-                .compose(owner -> undo
-                        ? requested.undrain(service)
-                        : wait ? requested.drainAndWait(service) : requested.drain(service))
+        Function<@Nullable String, Future<Void>> change =
+                name -> undo ? requested.undrain(name) : wait ? requested.drainAndWait(name) : requested.drain(name);
+        affected.compose(names -> permit.require(names)
+                        .compose(owner -> service != null ? Future.succeededFuture(true) : permit.ownsAgent())
+                        // Another team may have registered a service since the check.
+                        .compose(asRequested -> asRequested
+                                ? change.apply(service)
+                                : Future.all(names.stream()
+                                                .distinct()
+                                                .map(change)
+                                                .toList())
+                                        .<Void>mapEmpty()))
                 .compose(ignored -> services.list())
                 .compose(all -> permit.requireAny(all, LocalViews::name))
                 .onSuccess(local -> DiscoveryRoutes.json(context, ResponseBodies.drained(local)))

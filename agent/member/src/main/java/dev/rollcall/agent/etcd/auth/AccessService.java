@@ -8,6 +8,7 @@ import dev.rollcall.agent.etcd.common.Access;
 import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.storage.api.AccessToken;
 import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.IdentifyRequest;
 import dev.rollcall.storage.api.IdentifyResponse;
 import dev.rollcall.storage.api.TokenCreateRequest;
 import dev.rollcall.storage.api.TokenCreateResponse;
@@ -38,7 +39,7 @@ public final class AccessService {
     }
 
     /** For a certificate that an agent has verified, the permissions are those of the certificate alone: that agent enforces them. */
-    public Future<byte[]> identify(CallContext context) {
+    public Future<byte[]> identify(IdentifyRequest request, CallContext context) {
         // A new learner has no users until it has applied its own name, and would report that authentication is
         // disabled.
         MemberRow self =
@@ -48,6 +49,9 @@ public final class AccessService {
             throw EtcdError.NOT_SUPPORTED_FOR_LEARNER.exception();
         }
         Principal principal = access.principal(context);
+        if (request.getRequireUser()) {
+            state.checkUser(principal);
+        }
         IdentifyResponse.Builder identity = IdentifyResponse.newBuilder().setEnabled(state.enabled());
         if (state.enabled() && !principal.isAnonymous()) {
             identity.setUser(principal.user())

@@ -89,7 +89,7 @@ public final class Access {
         }
     }
 
-    /** Checks a write for the agent that forwards it. The state machine checks its user, and knows no other. */
+    /** Checks a write for both users of a forwarded certificate. The state machine checks the agent again, whose token is verified. */
     void checkForwarded(Principal principal, CommandKind kind, byte[] body) {
         RequestAccess request = new RequestAccess(state(), principal, store.leases());
         switch (kind) {

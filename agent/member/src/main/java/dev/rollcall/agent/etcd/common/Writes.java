@@ -51,6 +51,7 @@ public final class Writes {
         access.state().checkUser(principal); // keeps requests without a user out of the log
         if (principal.via() != null) {
             access.checkForwarded(principal, kind, body);
+            principal = new Principal(principal.via(), principal.revision());
         }
         long began = System.nanoTime();
         Future<CommandResult> outcome = body.length > limits.maxRequestBytes()

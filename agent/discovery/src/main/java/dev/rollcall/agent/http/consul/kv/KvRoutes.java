@@ -171,6 +171,8 @@ public final class KvRoutes {
             route.handler(context -> {
                 if (gate.caller(context).hasCredentials() || gate.actsAsAgent(context)) {
                     context.next();
+                } else if (read) {
+                    gate.identifyReader(context);
                 } else {
                     gate.identifyWriter(context);
                 }
