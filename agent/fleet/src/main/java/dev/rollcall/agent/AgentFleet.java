@@ -34,6 +34,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Runs many client agents in one process, for {@code rollcall bench agents}. Each has its own connections to the members, lease,
@@ -87,7 +88,7 @@ public final class AgentFleet {
         this.complete = new CountDownLatch(size * GROUP);
     }
 
-    /** @param args the number of agents, the value of their {@code --join}, and a directory for their data */
+    /** @param args the number of agents, the value of their {@code --join}, a directory for their data, and further flags */
     public static void main(String[] args) throws ConfigException, InterruptedException, IOException {
         // Logging replaces it.
         PrintStream out = System.out;
@@ -118,7 +119,8 @@ public final class AgentFleet {
             "--hold-used-only",
             "--log-level=warn"
         };
-        return ConfigLoader.load(flags, Map.of());
+        return ConfigLoader.load(
+                Stream.concat(Stream.of(flags), Stream.of(args).skip(3)).toArray(String[]::new), Map.of());
     }
 
     private void start(String[] args) throws InterruptedException {

@@ -191,6 +191,8 @@ public final class Main {
                 "move-leader NAME  transfers leadership to a member",
                 "status            shows the status of each endpoint",
                 "doctor            finds out what is wrong with the cluster, and says what to do",
+                "auth              enables authentication, and creates the users of services",
+                "token             creates, lists and revokes long-lived tokens",
                 "support-bundle    collects state, metrics, threads and logs of all agents into a file",
                 "snapshot          backs up and restores the store: save, status, restore",
                 "certs             creates certificates for a cluster: init",

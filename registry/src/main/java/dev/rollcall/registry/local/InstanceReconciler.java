@@ -391,10 +391,28 @@ final class InstanceReconciler implements SharedLease.Holder {
     private Future<Void> writeFailed(SharedLease lease, long leaseId, Throwable cause) {
         if (cause instanceof KeyValueException refused && refused.isLeaseNotFound()) {
             lease.notFound(leaseId);
+        } else if (cause instanceof KeyValueException refused && refused.isDenied()) {
+            return blameLease(lease, leaseId, cause);
         } else if (!isRefusal(cause)) {
             keys.refresh();
         }
         return Future.failedFuture(cause);
+    }
+
+    /**
+     * A write needs the permission for all keys of its lease. If the store permits it without the lease, another service has lost
+     * its permission, and the others move to a new lease.
+     */
+    private Future<Void> blameLease(SharedLease lease, long leaseId, Throwable denial) {
+        List<Op> neverRun = keys.names().stream().<Op>map(Delete::new).toList();
+        return loop.withTimeout(CALL_TIMEOUT_MS, store.txn(List.of(), List.of(), neverRun))
+                .transform(probe -> {
+                    if (probe.failed()) {
+                        return Future.failedFuture(denial);
+                    }
+                    lease.notFound(leaseId);
+                    return Future.failedFuture("the lease has a key that this agent may not write");
+                });
     }
 
     private Future<Void> handleConflict(AgentIdentity other) {

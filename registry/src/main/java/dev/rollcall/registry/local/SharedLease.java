@@ -113,7 +113,7 @@ final class SharedLease {
         return strays.delete(holder.keys());
     }
 
-    /** The store has refused a write, because it does not know this lease. */
+    /** The store has refused a write, because it does not know this lease or denies one of its keys. */
     void notFound(long id) {
         if (id == lease.id()) {
             lease.detach();

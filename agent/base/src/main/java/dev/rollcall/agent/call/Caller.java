@@ -89,8 +89,10 @@ public record Caller(
     public static Caller ofDiscovery(HttpServerRequest request, boolean userNames) {
         String token = ofConsul(request).token();
         String header = request.getHeader(HttpHeaders.AUTHORIZATION);
-        if (token == null && header != null && !header.isEmpty() && header.indexOf(' ') < 0) {
-            token = header; // etcd's form, without a scheme
+        if (token == null && header != null && !header.isEmpty()) {
+            // etcd's form has no scheme. Other schemes belong to a proxy.
+            boolean bearer = header.regionMatches(true, 0, BEARER, 0, BEARER.length());
+            token = bearer ? header.substring(BEARER.length()).strip() : header.indexOf(' ') < 0 ? header : null;
         }
         SSLSession session = userNames && token == null ? request.sslSession() : null;
         return new Caller(

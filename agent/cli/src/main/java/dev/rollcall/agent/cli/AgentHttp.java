@@ -114,7 +114,7 @@ final class AgentHttp {
                                             ? detail(body)
                                             : token != null
                                                     ? "the token is unknown, revoked or expired"
-                                                    : "authentication is enabled: give --user, --token or --cert, or run this command on the agent's host (see --anonymous-hosts)"));
+                                                    : "authentication is enabled, and the agent's --anonymous-hosts does not cover this host: give --user, --token or --cert"));
                 }
                 // A proxy in front of an agent responds with 502 to 504.
                 String problem = status >= 502 && status <= 504 ? null : Diagnosis.whyNoAgent(api(), endpoint, false);

@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "auth",
         description =
-                "Sets up authentication, so that only the owner of a service can change it. etcdctl manages further users and roles.",
+                "Sets up authentication, so that only the owner of a service can change it. etcdctl manages further users and roles, and disables it.",
         subcommands = {AuthCommand.Init.class, AuthCommand.GrantService.class},
         footer = {"", "Example: rollcall auth init && rollcall auth grant-service payments"})
 final class AuthCommand implements Runnable {
@@ -61,7 +61,7 @@ final class AuthCommand implements Runnable {
                     EtcdError.USER_NOT_FOUND,
                     EtcdMethod.USER_GET,
                     AuthUserGetRequest.newBuilder().setName(name).build())) {
-                lines.add("user " + name + " exists: its password is unchanged");
+                lines.add("user " + name + " exists: its password is unchanged; 'etcdctl user passwd' sets another");
             } else {
                 apply(
                         EtcdError.USER_EXISTS,
@@ -170,9 +170,10 @@ final class AuthCommand implements Runnable {
                                 + "' is not a service name: use 1 to 63 of a-z, 0-9 and '-', or such a prefix with * at its end");
             }
             String user = owner != null ? owner : service.replaceFirst("-*\\*$", "");
-            if (!user.matches("[A-Za-z0-9@_][A-Za-z0-9@._-]*")
-                    || user.equals(ROOT)
-                    || user.equals(TokenFormats.VOTER_USER)) {
+            if (user.equals(ROOT) || user.equals(TokenFormats.VOTER_USER)) {
+                throw usage("the user " + user + " is reserved: name another with --for");
+            }
+            if (!user.matches("[A-Za-z0-9@_][A-Za-z0-9@._-]*")) {
                 throw usage(
                         "'" + user
                                 + "' cannot be the user of a service: give --for a name of letters, digits, '@', '.', '_' and '-'");

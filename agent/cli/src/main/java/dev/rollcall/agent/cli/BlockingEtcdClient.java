@@ -166,6 +166,11 @@ final class BlockingEtcdClient implements AutoCloseable {
                             error.text()
                                     + ": authentication is enabled: give --user, --token, or the certificate of a user with --cert and --key"));
         }
+        if (EtcdError.USER_NOT_FOUND.matches(error)) {
+            return Future.failedFuture(new EtcdException(
+                    error.code(),
+                    error.text() + ": create it with 'rollcall auth grant-service' or 'etcdctl user add'"));
+        }
         if (error.code() == GrpcStatus.UNIMPLEMENTED && error.text().contains("rollcallpb")) {
             return Future.failedFuture(new EtcdException(
                     error.code(),

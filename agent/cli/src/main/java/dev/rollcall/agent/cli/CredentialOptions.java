@@ -32,8 +32,8 @@ final class CredentialOptions {
             description = "a token; with it, --user is not used (default: $ROLLCALL_TOKEN)")
     private @Nullable String token;
 
-    /** A name and its password. */
-    record Login(String user, String password) {
+    /** @param source of the password, for an error */
+    record Login(String user, String password, String source) {
         @Override
         public String toString() {
             return user;
@@ -71,7 +71,8 @@ final class CredentialOptions {
                         ? parts[1]
                         : passwordFile != null
                                 ? PasswordFile.read(passwordFile)
-                                : password != null ? password : ask(parts[0]));
+                                : password != null ? password : ask(parts[0]),
+                passwordFile == null ? "the given password" : passwordFile.toString());
     }
 
     private static String ask(String name) {

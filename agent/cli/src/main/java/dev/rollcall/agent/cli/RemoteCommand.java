@@ -84,6 +84,8 @@ public abstract class RemoteCommand implements Callable<Integer> {
         }
         try (BlockingEtcdClient calls = new BlockingEtcdClient(endpoints(), tls(), null)) {
             return calls.logIn(user);
+        } catch (CommandException e) {
+            throw new CommandException("cannot log in as " + user + " with " + user.source() + ": " + e.getMessage());
         }
     }
 
@@ -109,8 +111,7 @@ public abstract class RemoteCommand implements Callable<Integer> {
             if (login == null || String.valueOf(e.getMessage()).contains(EtcdError.AUTH_FAILED.text())) {
                 throw e;
             }
-            err().println("rollcall: continuing without the user "
-                    + PlainText.escape(login.user() + ": " + e.getMessage()));
+            err().println("rollcall: continuing without a user: " + PlainText.escape(String.valueOf(e.getMessage())));
             loggedIn = true;
             return new AgentHttp(endpoints(), tls(), null);
         }

@@ -23,6 +23,6 @@ abstract class RootCommand extends RemoteCommand {
     @Override
     final CredentialOptions.@Nullable Login defaultLogin() {
         Path file = passwordFile(ROOT);
-        return Files.exists(file) ? new CredentialOptions.Login(ROOT, PasswordFile.read(file)) : null;
+        return Files.exists(file) ? new CredentialOptions.Login(ROOT, PasswordFile.read(file), file.toString()) : null;
     }
 }

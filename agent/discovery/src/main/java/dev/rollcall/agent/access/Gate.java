@@ -1,17 +1,20 @@
 package dev.rollcall.agent.access;
 
+import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
+import dev.rollcall.agent.consul.StoreKeys;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.registry.local.RegistrationRefusedException;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.RangeRequest;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -65,13 +68,16 @@ public final class Gate {
         return !caller(context).hasCredentials() && policy.trusts(context.request());
     }
 
-    boolean isAgent(Rights rights) {
-        return rights.user().equals(users.name());
+    String agentName() {
+        return users.name();
     }
 
     /** Handler of routes that change something: identifies the caller before the body is read, for {@link Permit#of}. */
     public void identifyWriter(RoutingContext context) {
-        proceed(context, rights(context, true).map(rights -> new Permit(this, context, rights).attach()));
+        // The store checks what the agent writes. It must be able to drain and remove a service that the store denies.
+        Future<Rights> caller =
+                actsAsAgent(context) ? Future.succeededFuture(GrantedRights.UNLIMITED) : rights(context, true);
+        proceed(context, caller.map(rights -> new Permit(this, context, rights).attach()));
     }
 
     /** Handler of reads that the store checks itself: refuses a caller that needs credentials and has none. */
@@ -115,7 +121,7 @@ public final class Gate {
         if (caller.hasCredentials() || !policy.trusts(context.request())) {
             return identities.of(caller, forChange);
         }
-        // The store checks what the agent writes, and what it holds was read as its user.
+        // What the agent holds was read as its user.
         return users.authentication().isEnabled()
                 ? identities
                         .ofAgent(false)
@@ -130,10 +136,10 @@ public final class Gate {
                 context,
                 401,
                 "",
-                "authentication is enabled: send a token (Authorization: Bearer, X-Consul-Token) or a client certificate."
+                "authentication is enabled: send a token (Authorization: Bearer, X-Consul-Token) or the certificate of a user."
                         + (policy.anonymous() == AccessPolicy.Hosts.NONE
                                 ? " No caller"
-                                : " Only callers on the agent's host")
+                                : " Only direct callers on the agent's host, not proxies and checks,")
                         + " may do without: see " + FLAG);
     }
 
@@ -235,7 +241,7 @@ public final class Gate {
 
     /** Returns which services a request may write, and so see the targets and outputs of their checks. Never fails. */
     public Future<Predicate<String>> owned(RoutingContext context, Collection<String> services) {
-        return find(context, false)
+        return (actsAsAgent(context) ? Future.succeededFuture(GrantedRights.UNLIMITED) : find(context, false))
                 .compose(rights -> rights.select(Rights.Action.WRITE, services))
                 .recover(cause -> Future.succeededFuture(service -> false));
     }
@@ -321,7 +327,8 @@ public final class Gate {
             @Override
             public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
                 return store.unary(method, request, context).onFailure(cause -> {
-                    if (EtcdError.AUTH_FAILED.matches(cause) || StoreErrors.status(cause) == 403) {
+                    if (EtcdError.AUTH_FAILED.matches(cause)
+                            || (StoreErrors.status(cause) == 403 && !listsSessions(method, request))) {
                         note(context.caller(), method.path(), cause);
                     }
                 });
@@ -332,6 +339,12 @@ public final class Gate {
                 return store.open(method, context, sink);
             }
         };
+    }
+
+    /** Each agent does so at its start, and most may not. */
+    private static boolean listsSessions(EtcdMethod method, byte[] request) {
+        return method == EtcdMethod.RANGE
+                && Requests.parse(RangeRequest.parser(), request).getKey().equals(StoreKeys.SESSIONS);
     }
 
     /**

@@ -38,9 +38,7 @@ public final class Permit {
 
     /** Returns the name for records and history; empty for the user of this agent. */
     public String user() {
-        return rights.user().isEmpty() && rights != GrantedRights.UNLIMITED && !gate.actsAsAgent(context)
-                ? "(token)"
-                : rights.user();
+        return rights.user().isEmpty() && rights != GrantedRights.UNLIMITED ? "(token)" : rights.user();
     }
 
     /** Checks that the caller may write all these services. */
@@ -65,7 +63,7 @@ public final class Permit {
 
     /** Whether the caller may write every service that this agent can ever register. */
     public Future<Boolean> ownsAgent() {
-        return gate.isAgent(rights) || gate.actsAsAgent(context)
+        return rights.user().equals(gate.agentName())
                 ? Future.succeededFuture(true)
                 : rights.coversAll(Rights.Action.WRITE)
                         .recover(cause -> Future.failedFuture(gate.failure(context, cause)));
@@ -87,15 +85,18 @@ public final class Permit {
      * @param registration may fail with {@link RegistrationRefusedException}
      */
     public Future<Void> register(String service, Supplier<Future<Void>> registration) {
-        Future<Void> caller = gate.actsAsAgent(context) ? Future.succeededFuture() : require(List.of(service));
-        return caller.compose(owner -> gate.requireRegistrable(service))
+        return require(List.of(service))
+                .compose(owner -> gate.requireRegistrable(service))
                 .compose(permitted -> registration.get())
                 .onSuccess(done -> gate.refusals().registered(service, null))
                 .recover(cause -> {
                     if (cause instanceof RegistrationRefusedException refused && refused.isDenied()) {
                         gate.refusals().registered(service, refused.reason());
-                        return Future.failedFuture(
-                                gate.refuse(context, 403, rights.user(), "Permission denied: " + refused.reason()));
+                        return Future.failedFuture(gate.refuse(
+                                context,
+                                403,
+                                gate.actsAsAgent(context) ? gate.agentName() : rights.user(),
+                                "Permission denied: " + refused.reason()));
                     }
                     return Future.failedFuture(cause);
                 });

@@ -133,7 +133,8 @@ class OwnershipIT {
         callers = new Callers(certs);
         String cluster =
                 "--initial-cluster=n1=https://127.0.0.1:" + ports.get(2) + ",n2=https://127.0.0.1:" + ports.get(3);
-        start("n1", voter, cluster, "--certs-dir=" + certs, "--service=orders", "--service-port=" + voter);
+        AgentProcess n1 =
+                start("n1", voter, cluster, "--certs-dir=" + certs, "--service=orders", "--service-port=" + voter);
         start("n2", ports.get(4), cluster, "--certs-dir=" + certs);
         callers.awaitStatus(200, Who.LOCAL, voter, "GET /readyz");
         setUpUsers();
@@ -155,6 +156,8 @@ class OwnershipIT {
                 doctor.contains("could not register billing") && doctor.contains("could not register orders"), doctor);
         assertTrue(expect(200, Who.ANONYMOUS, sidecar, "GET /metrics")
                 .contains("rollcall_access_refusals_total{reason=\"denied\"} 2"));
+
+        assertFalse(n1.log().contains("access: refused"), n1::log);
 
         // The voters have no flags for a user.
         assertFalse(expect(200, Who.ANONYMOUS, voter, "GET /v1/members").contains("\"term\":null"));
@@ -433,11 +436,15 @@ class OwnershipIT {
         expect(200, Who.LOCAL, sidecar, Callers.register("payments", "p1"));
         expect(200, Who.LOCAL, sidecar, Callers.register("orders", "o1"));
         callers.etcd(root, voter, "auth/user/revoke", "{'name':'payments','role':'service-orders'}");
+        expect(200, Who.LOCAL, sidecar, "PUT /v1/agent/check/warn/p1-ttl");
         Await.until(
                 "orders has expired",
                 () -> expect(200, root, voter, "GET /v1/services/orders/history")
                         .contains("expired"));
-        assertEquals(List.of("registered payments"), history(root, voter), agent::log);
+        assertEquals(List.of("warning -", "registered payments"), history(root, voter), agent::log);
+        assertFalse(agent.log().contains("the store refuses payments/"), agent::log);
+        expect(200, Who.LOCAL, sidecar, "POST /v1/agent/drain");
+        expect(200, Who.LOCAL, sidecar, "PUT /v1/agent/service/deregister/o1");
     }
 
     @Test

@@ -64,9 +64,10 @@ final class AgentChecks {
         if (report.members().isEmpty()) {
             report.agents().forEach((name, agent) -> {
                 if (agent.isRollcall()) {
-                    findings.add(new Finding(
-                            name + " is not connected to a member of its cluster",
-                            "start the voters, or correct its --join; its log says what it tried"));
+                    findings.add(
+                            new Finding(
+                                    name + " is not connected to a member of its cluster",
+                                    "start the voters, or correct its --join, --agent-user and --agent-password-file; its log says what it tried"));
                 } else {
                     findings.add(noAgent(name, agent));
                 }

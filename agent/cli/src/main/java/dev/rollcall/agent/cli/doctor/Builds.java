@@ -4,6 +4,7 @@ import dev.rollcall.agent.client.Endpoint;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.util.Map;
 
 /** Names the build that an agent runs. The name includes the commit or the release. */
 public final class Builds {
@@ -33,6 +34,13 @@ public final class Builds {
             versions = response.ok() ? new JsonObject(response.body()) : new JsonObject();
         } catch (DecodeException otherServer) {
             return "";
+        }
+        // A client agent has no versions while the store refuses its user.
+        Map<String, Double> built = metrics.byLabel("rollcall_build_info", "version");
+        if (!response.ok() && built.size() == 1) {
+            return built.keySet().iterator().next() + " (commit "
+                    + String.join(
+                            "", metrics.byLabel("rollcall_build_info", "commit").keySet()) + ")";
         }
         if (!(versions.getValue("rollcall") instanceof String version)) {
             return versions.getValue("etcdserver") instanceof String etcd ? AgentReport.ETCD + etcd : "";
