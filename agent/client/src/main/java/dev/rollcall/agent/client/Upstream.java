@@ -42,11 +42,6 @@ import org.slf4j.LoggerFactory;
 public final class Upstream implements Backend {
     private static final Logger LOG = LoggerFactory.getLogger(Upstream.class);
 
-    /** Time after which an unanswered probe makes its endpoint suspect. */
-    private static final long SUSPECT_AFTER_MS = 500;
-    /** Thousands of clients that leave a slow member would slow down the others. */
-    private static final long SUSPECT_IN_CROWD_AFTER_MS = 2_500;
-
     private static final long MAX_BACKOFF_WAIT_MS = 400;
     /** Far more than the members of a cluster. */
     private static final int MAX_ENDPOINTS = 32;
@@ -62,7 +57,7 @@ public final class Upstream implements Backend {
     private final Map<Endpoint, EndpointClient> clients = new ConcurrentHashMap<>();
     private final EndpointSet set;
     private final ReturnPacer pacer;
-    private final Set<EndpointClient> probing = ConcurrentHashMap.newKeySet();
+    private final EndpointProbes probes;
     private final Set<Attempts> reads = ConcurrentHashMap.newKeySet();
     private final Set<OwnWatch> ownWatches = ConcurrentHashMap.newKeySet();
     private final List<Upstream> forks = new CopyOnWriteArrayList<>();
@@ -122,6 +117,7 @@ public final class Upstream implements Backend {
         }
         this.set = new EndpointSet(order.stream().map(this::client).toList(), random);
         this.pacer = new ReturnPacer(context, set, random);
+        this.probes = new EndpointProbes(vertx, set, pacer, () -> closed, this::suspect);
         if (origin == null) {
             ticker.start();
         }
@@ -361,11 +357,9 @@ public final class Upstream implements Backend {
         });
     }
 
-    /** Returns whether it was available before. */
-    private boolean markUnavailable(EndpointClient client, String error) {
-        boolean wasAvailable = set.markUnavailable(client, error);
+    private void markUnavailable(EndpointClient client, String error) {
+        set.markUnavailable(client, error);
         pacer.failed();
-        return wasAvailable;
     }
 
     private EtcdException unreachable() {
@@ -389,52 +383,12 @@ public final class Upstream implements Backend {
             if (client == current || client.isBusy()) {
                 long leftMs = client.msUntilSilent();
                 nextMs = Math.min(nextMs, leftMs);
-                if (leftMs <= 0 && probing.add(client)) {
-                    probe(client);
+                if (leftMs <= 0) {
+                    probes.probe(client);
                 }
             }
         }
         return nextMs;
-    }
-
-    /** Disconnects an endpoint that fails the probe. */
-    private void probe(EndpointClient client) {
-        suspectLater(client, System.nanoTime());
-        client.probe().onComplete(alive -> {
-            probing.remove(client);
-            if (closed) {
-                return;
-            }
-            if (alive.succeeded()) {
-                set.markAvailable(client);
-                return;
-            }
-            if (markUnavailable(client, reason(alive.cause()))) {
-                LOG.warn(
-                        "endpoint {} failed its health check, closing the connection: {}",
-                        client.endpoint(),
-                        reason(alive.cause()));
-            }
-            client.disconnect();
-        });
-    }
-
-    /**
-     * Marks an endpoint as suspect after a delay. A late timer shows that this process was stalled, so the endpoint gets
-     * more time.
-     */
-    private void suspectLater(EndpointClient client, long nowNanos) {
-        long delayMs = pacer.isCrowded() ? SUSPECT_IN_CROWD_AFTER_MS : SUSPECT_AFTER_MS;
-        vertx.setTimer(delayMs, id -> {
-            if (probing.contains(client)) {
-                long firedNanos = System.nanoTime();
-                if (firedNanos - nowNanos > TimeUnit.MILLISECONDS.toNanos(delayMs + ProbeTimer.INTERVAL_MS)) {
-                    suspectLater(client, firedNanos);
-                } else {
-                    suspect(client);
-                }
-            }
-        });
     }
 
     /** Moves idempotent calls and own watches to other endpoints. */
@@ -447,10 +401,6 @@ public final class Upstream implements Backend {
         reads.forEach(read -> read.context.runOnContext(v -> read.hedge(unresponsive)));
         ownWatches.forEach(
                 watch -> watch.context().runOnContext(v -> watch.stream().abandon(unresponsive)));
-    }
-
-    private static String reason(Throwable cause) {
-        return cause instanceof UnsentException unsent ? unsent.reason() : TransportErrors.reason(cause);
     }
 
     /** One unary call with its attempts at several endpoints. */
