@@ -295,7 +295,10 @@ public final class Agent {
         await(created.role().start());
         GrpcMetrics calls = new GrpcMetrics(metrics);
         GatewayRoutes gateway = new GatewayRoutes(
-                created.discovery().gate().noteFailures(created.role().backend()),
+                created.discovery()
+                        .gate()
+                        .storeRefusals()
+                        .noteFailures(created.role().backend()),
                 config.limits().maxRequestBytes(),
                 calls,
                 connections);

@@ -207,7 +207,7 @@ final class Discovery {
 
     /** Returns a backend for the calls of other agents, which refuses registrations that this one could not hold. */
     Backend guard(Backend store) {
-        return gate.noteFailures(capacity.guard(store));
+        return gate.storeRefusals().noteFailures(capacity.guard(store));
     }
 
     /** Executes the calls of this agent as its user. */

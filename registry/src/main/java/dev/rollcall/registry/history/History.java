@@ -22,6 +22,9 @@ public final class History {
     /** Maximum number of changes that are not written yet. Above it, the recorder reads them again later. */
     public static final int MAX_PENDING = 20_000;
 
+    /** Names the agent that records. */
+    public static final String RECORDER_KEY = "rollcall/history-recorder";
+
     /** A table of single services has none with instances. */
     private static final long UNKNOWN = -1;
 

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * Confined to its loop.
  */
 final class RecorderElection {
-    static final String KEY = "rollcall/history-recorder";
+    static final String KEY = History.RECORDER_KEY;
 
     private static final Logger LOG = LoggerFactory.getLogger(RecorderElection.class);
     private static final long CALL_TIMEOUT_MS = 5_000;

@@ -1,20 +1,13 @@
 package dev.rollcall.agent.access;
 
-import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.Caller;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.consul.StoreKeys;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.registry.local.RegistrationRefusedException;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.storage.api.EtcdError;
-import dev.rollcall.storage.api.RangeRequest;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -191,7 +184,7 @@ public final class Gate {
         return new RejectedException(status, reason);
     }
 
-    private static String route(HttpServerRequest request) {
+    static String route(HttpServerRequest request) {
         return request.method() + " " + request.path();
     }
 
@@ -298,53 +291,9 @@ public final class Gate {
                 .recover(cause -> Future.failedFuture(failure(context, cause)));
     }
 
-    /** Counts and logs a request whose call the store has refused. */
-    public void noteFailure(RoutingContext context) {
-        Throwable cause = context.failure();
-        if (cause != null && StoreErrors.isDenied(cause)) {
-            note(caller(context), route(context.request()), cause);
-        }
-    }
-
-    private void note(Caller caller, String route, Throwable cause) {
-        refusals.add(
-                StoreErrors.status(cause),
-                route,
-                caller.address(),
-                () -> identities
-                        .of(caller, false)
-                        .map(Rights::user)
-                        .otherwise(Objects.toString(caller.commonName(), "")),
-                String.valueOf(cause.getMessage()));
-    }
-
-    /**
-     * Returns a backend for the etcd API that counts and logs wrong passwords and missing permissions. Missing and expired tokens
-     * are left out, because they precede every login.
-     */
-    public Backend noteFailures(Backend store) {
-        return new Backend() {
-            @Override
-            public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
-                return store.unary(method, request, context).onFailure(cause -> {
-                    if (EtcdError.AUTH_FAILED.matches(cause)
-                            || (StoreErrors.status(cause) == 403 && !listsSessions(method, request))) {
-                        note(context.caller(), method.path(), cause);
-                    }
-                });
-            }
-
-            @Override
-            public StreamCall open(EtcdMethod method, CallContext context, StreamSink sink) {
-                return store.open(method, context, sink);
-            }
-        };
-    }
-
-    /** Each agent does so at its start, and most may not. */
-    private static boolean listsSessions(EtcdMethod method, byte[] request) {
-        return method == EtcdMethod.RANGE
-                && Requests.parse(RangeRequest.parser(), request).getKey().equals(StoreKeys.SESSIONS);
+    /** Returns the recorder of the refusals that the store decides. */
+    public StoreRefusals storeRefusals() {
+        return new StoreRefusals(this, identities, refusals);
     }
 
     /**

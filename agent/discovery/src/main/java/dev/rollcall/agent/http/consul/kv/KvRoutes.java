@@ -159,7 +159,7 @@ public final class KvRoutes {
 
     private void mount(Router router, String path, HttpMethod method, BiConsumer<Handlers, RoutingContext> handler) {
         Route route = router.route(method, path).failureHandler(context -> {
-            gate.noteFailure(context);
+            gate.storeRefusals().noteFailure(context);
             ConsulErrors.send(context, MAX_VALUE_BYTES);
         });
         boolean read = method.equals(HttpMethod.GET);

@@ -1,0 +1,87 @@
+package dev.rollcall.agent.access;
+
+import dev.rollcall.agent.base.Requests;
+import dev.rollcall.agent.call.Backend;
+import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
+import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.call.StreamCall;
+import dev.rollcall.agent.call.StreamSink;
+import dev.rollcall.agent.consul.StoreKeys;
+import dev.rollcall.agent.http.StoreErrors;
+import dev.rollcall.registry.history.History;
+import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.RangeRequest;
+import dev.rollcall.storage.api.RequestOp;
+import dev.rollcall.storage.api.TxnRequest;
+import io.vertx.core.Future;
+import io.vertx.ext.web.RoutingContext;
+import java.util.List;
+import java.util.Objects;
+
+/** Counts and logs the calls that the store refuses by itself: those of etcd's API and of Consul's keys. Thread-safe. */
+public final class StoreRefusals {
+    private final Gate gate;
+    private final Identities identities;
+    private final Refusals refusals;
+
+    StoreRefusals(Gate gate, Identities identities, Refusals refusals) {
+        this.gate = gate;
+        this.identities = identities;
+        this.refusals = refusals;
+    }
+
+    /** Counts and logs a request whose call the store has refused. */
+    public void noteFailure(RoutingContext context) {
+        Throwable cause = context.failure();
+        if (cause != null && StoreErrors.isDenied(cause)) {
+            note(gate.caller(context), Gate.route(context.request()), cause);
+        }
+    }
+
+    private void note(Caller caller, String route, Throwable cause) {
+        refusals.add(
+                StoreErrors.status(cause),
+                route,
+                caller.address(),
+                () -> identities
+                        .of(caller, false)
+                        .map(Rights::user)
+                        .otherwise(Objects.toString(caller.commonName(), "")),
+                String.valueOf(cause.getMessage()));
+    }
+
+    /**
+     * Returns a backend for the etcd API that counts and logs wrong passwords and missing permissions. Missing and expired tokens
+     * are left out, because they precede every login.
+     */
+    public Backend noteFailures(Backend store) {
+        return new Backend() {
+            @Override
+            public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
+                return store.unary(method, request, context).onFailure(cause -> {
+                    if (EtcdError.AUTH_FAILED.matches(cause)
+                            || (StoreErrors.status(cause) == 403 && !isRoutine(method, request))) {
+                        note(context.caller(), method.path(), cause);
+                    }
+                });
+            }
+
+            @Override
+            public StreamCall open(EtcdMethod method, CallContext context, StreamSink sink) {
+                return store.open(method, context, sink);
+            }
+        };
+    }
+
+    /** Whether every agent tries the call by itself, although few may: to list its sessions, or to record the history. */
+    private static boolean isRoutine(EtcdMethod method, byte[] request) {
+        if (method == EtcdMethod.TXN) {
+            List<RequestOp> ops = Requests.parse(TxnRequest.parser(), request).getSuccessList();
+            return ops.size() == 1
+                    && ops.get(0).getRequestPut().getKey().toStringUtf8().equals(History.RECORDER_KEY);
+        }
+        return method == EtcdMethod.RANGE
+                && Requests.parse(RangeRequest.parser(), request).getKey().equals(StoreKeys.SESSIONS);
+    }
+}
