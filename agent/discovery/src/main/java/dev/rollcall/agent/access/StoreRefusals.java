@@ -7,7 +7,6 @@ import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.consul.StoreKeys;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.registry.history.History;
 import dev.rollcall.storage.api.EtcdError;
@@ -21,6 +20,9 @@ import java.util.Objects;
 
 /** Counts and logs the calls that the store refuses by itself: those of etcd's API and of Consul's keys. Thread-safe. */
 public final class StoreRefusals {
+    /** Prefix of the sessions of Consul's API, whose package depends on this one. */
+    private static final String SESSIONS = "consul/sessions/";
+
     private final Gate gate;
     private final Identities identities;
     private final Refusals refusals;
@@ -82,6 +84,9 @@ public final class StoreRefusals {
                     && ops.get(0).getRequestPut().getKey().toStringUtf8().equals(History.RECORDER_KEY);
         }
         return method == EtcdMethod.RANGE
-                && Requests.parse(RangeRequest.parser(), request).getKey().equals(StoreKeys.SESSIONS);
+                && Requests.parse(RangeRequest.parser(), request)
+                        .getKey()
+                        .toStringUtf8()
+                        .equals(SESSIONS);
     }
 }
