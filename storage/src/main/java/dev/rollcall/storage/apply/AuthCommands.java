@@ -37,6 +37,7 @@ import dev.rollcall.storage.auth.AuthState;
 import dev.rollcall.storage.auth.AuthTable;
 import dev.rollcall.storage.auth.Principal;
 import dev.rollcall.storage.auth.TokenGrant;
+import dev.rollcall.storage.auth.UserTokens;
 import dev.rollcall.storage.row.AuthRow;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -264,10 +265,11 @@ final class AuthCommands {
     /** Tokens create no auth revision, which would end all JSON Web Tokens. */
     private MessageLite createToken(AccessToken token) {
         User user = existingUser(token.getUser());
-        List<AccessToken> kept = user.getTokensList().stream()
+        List<AccessToken> before = UserTokens.of(user);
+        List<AccessToken> kept = before.stream()
                 .filter(other -> other.getExpiresMs() == 0 || other.getExpiresMs() > token.getCreatedMs())
                 .toList();
-        int all = table.state().tokens().size() - user.getTokensCount() + kept.size();
+        int all = table.state().tokens().size() - before.size() + kept.size();
         if (kept.size() >= USER_TOKENS_MAX || all >= TOKENS_MAX) {
             throw new EtcdException(
                     EtcdError.USER_NOT_FOUND.code(),
@@ -277,13 +279,9 @@ final class AuthCommands {
         if (table.state().tokens().containsKey(token.getId())) {
             throw new EtcdException(EtcdError.USER_NOT_FOUND.code(), "rollcall: the id of the token exists: try again");
         }
-        table.set(put(
-                table.state(),
-                user.toBuilder()
-                        .clearTokens()
-                        .addAllTokens(kept)
-                        .addTokens(token)
-                        .build()));
+        List<AccessToken> after = new ArrayList<>(kept);
+        after.add(token);
+        table.set(put(table.state(), UserTokens.with(user, after)));
         return TokenCreateResponse.getDefaultInstance();
     }
 
@@ -293,11 +291,10 @@ final class AuthCommands {
             throw AuthState.tokenNotFound();
         }
         User user = existingUser(token.getUser());
-        table.set(put(
-                table.state(),
-                user.toBuilder()
-                        .removeTokens(user.getTokensList().indexOf(token))
-                        .build()));
+        List<AccessToken> rest = UserTokens.of(user).stream()
+                .filter(other -> !other.equals(token))
+                .toList();
+        table.set(put(table.state(), UserTokens.with(user, rest)));
         return TokenRevokeResponse.getDefaultInstance();
     }
 

@@ -171,7 +171,7 @@ public final class AuthState {
         SortedMap<String, AccessToken> known = tokens;
         if (known == null) {
             SortedMap<String, AccessToken> all = new TreeMap<>();
-            users.values().forEach(user -> user.getTokensList().forEach(token -> all.put(token.getId(), token)));
+            users.values().forEach(user -> UserTokens.of(user).forEach(token -> all.put(token.getId(), token)));
             known = Collections.unmodifiableSortedMap(all);
             tokens = known;
         }

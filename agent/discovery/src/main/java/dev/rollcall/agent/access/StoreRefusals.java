@@ -23,6 +23,9 @@ public final class StoreRefusals {
     /** Prefix of the sessions of Consul's API, whose package depends on this one. */
     private static final String SESSIONS = "consul/sessions/";
 
+    /** What the health probes of an agent read. */
+    private static final String HEALTH_KEY = "\0";
+
     private final Gate gate;
     private final Identities identities;
     private final Refusals refusals;
@@ -76,7 +79,7 @@ public final class StoreRefusals {
         };
     }
 
-    /** Whether every agent tries the call by itself, although few may: to list its sessions, or to record the history. */
+    /** Whether every agent tries the call by itself, although few may: to probe its health, to list its sessions, or to record the history. */
     private static boolean isRoutine(EtcdMethod method, byte[] request) {
         if (method == EtcdMethod.TXN) {
             List<RequestOp> ops = Requests.parse(TxnRequest.parser(), request).getSuccessList();
@@ -84,9 +87,9 @@ public final class StoreRefusals {
                     && ops.get(0).getRequestPut().getKey().toStringUtf8().equals(History.RECORDER_KEY);
         }
         return method == EtcdMethod.RANGE
-                && Requests.parse(RangeRequest.parser(), request)
-                        .getKey()
-                        .toStringUtf8()
-                        .equals(SESSIONS);
+                && List.of(SESSIONS, HEALTH_KEY)
+                        .contains(Requests.parse(RangeRequest.parser(), request)
+                                .getKey()
+                                .toStringUtf8());
     }
 }

@@ -157,7 +157,7 @@ class OwnershipIT {
         assertTrue(expect(200, Who.ANONYMOUS, sidecar, "GET /metrics")
                 .contains("rollcall_access_refusals_total{reason=\"denied\"} 2"));
 
-        assertFalse(n1.log().contains("access: refused"), n1::log);
+        assertFalse(n1.log().contains("refused /etcdserverpb.KV/Range"), n1::log);
 
         // The voters have no flags for a user.
         assertFalse(expect(200, Who.ANONYMOUS, voter, "GET /v1/members").contains("\"term\":null"));
