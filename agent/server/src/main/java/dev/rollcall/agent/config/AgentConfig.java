@@ -178,6 +178,7 @@ public record AgentConfig(
      * @param drainDelay time to wait after draining an instance, so that clients stop using it
      * @param catalog whether filtered queries are enabled
      * @param datacenter name of the datacenter in responses of the Consul API
+     * @param zone zone of this agent; empty for none
      * @param protection whether endpoint lists are protected against mass loss
      * @param scriptChecks whether services that register themselves may have command checks
      * @param dns settings of the DNS server
@@ -187,6 +188,7 @@ public record AgentConfig(
             Duration drainDelay,
             boolean catalog,
             String datacenter,
+            String zone,
             boolean protection,
             boolean scriptChecks,
             DnsConfig dns,

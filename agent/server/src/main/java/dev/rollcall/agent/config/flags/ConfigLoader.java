@@ -98,7 +98,8 @@ public final class ConfigLoader {
                 settings.bool(Flag.UI_WRITES, false));
         AgentConfig.Tls tls =
                 TlsFlags.read(settings, name, role, ClusterFlags.isFirstStart(dataDir), listeners, cluster, warnings);
-        List<ServiceDefinition> services = ServiceFlags.read(settings, defaultAddress(advertise), warnings);
+        String zone = ServiceFlags.zone(settings);
+        List<ServiceDefinition> services = ServiceFlags.read(settings, defaultAddress(advertise), zone, warnings);
         warnOfDetectedAddress(role, advertise, cluster, services);
         if (role == ConfiguredRole.VOTER && settings.bool(Flag.HOLD_USED_ONLY, false)) {
             warnings.add("--hold-used-only has no effect: a voter holds all services");
@@ -115,7 +116,7 @@ public final class ConfigLoader {
                 tls,
                 cluster,
                 limits(role, cluster.timing().electionMs()),
-                discovery(services),
+                discovery(services, zone),
                 AuthFlags.read(settings, warnings),
                 new AgentConfig.Log(
                         settings.value(Flag.LOG_OUTPUTS, List.of("stderr"), ConfigLoader::logOutputs),
@@ -151,12 +152,13 @@ public final class ConfigLoader {
                         Flag.SNAPSHOT_BYTES_PER_SECOND, 64L << 20, text -> Values.number(text, 1 << 10, 1L << 40)));
     }
 
-    private AgentConfig.Discovery discovery(List<ServiceDefinition> services) throws ConfigException {
+    private AgentConfig.Discovery discovery(List<ServiceDefinition> services, String zone) throws ConfigException {
         return new AgentConfig.Discovery(
                 services,
                 settings.duration(Flag.DRAIN_DELAY, Duration.ofSeconds(3)),
                 settings.bool(Flag.CATALOG, true),
                 settings.value(Flag.DATACENTER, "dc1", ConfigLoader::datacenter),
+                zone,
                 settings.bool(Flag.PROTECTION, true),
                 settings.bool(Flag.ENABLE_SCRIPT_CHECKS, false),
                 DnsFlags.read(settings),

@@ -104,6 +104,12 @@ public enum Flag {
             "dc1",
             "Name of the datacenter in responses of the Consul API; the same on all agents of a cluster.",
             Trait.OURS),
+    ZONE(
+            Section.AGENT,
+            "ZONE",
+            "--service-zone",
+            "Zone of this agent, and the default zone of the services of its flags and files.",
+            Trait.OURS),
     PROTECTION(
             Section.AGENT,
             "on|off",
@@ -408,7 +414,7 @@ public enum Flag {
         }
     },
     SERVICE_META(Section.SERVICE, "K=V", "", "Metadata entry of the instance.", Trait.APP, Trait.REPEATED),
-    SERVICE_ZONE(Section.SERVICE, "ZONE", "", "Zone of the instance.", Trait.APP),
+    SERVICE_ZONE(Section.SERVICE, "ZONE", "--zone", "Zone of the instance.", Trait.APP),
     SERVICE_WEIGHT(Section.SERVICE, "N", "100", "Load-balancing weight, relative to the other instances.", Trait.APP),
     CHECK(
             Section.SERVICE,

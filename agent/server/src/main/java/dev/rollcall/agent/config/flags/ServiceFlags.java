@@ -31,9 +31,11 @@ final class ServiceFlags {
 
     private final Settings settings;
     private final @Nullable String defaultAddress;
+    private final String zone;
     private final List<String> warnings;
 
-    private ServiceFlags(Settings settings, @Nullable String defaultAddress, List<String> warnings) {
+    private ServiceFlags(Settings settings, @Nullable String defaultAddress, String zone, List<String> warnings) {
+        this.zone = zone;
         this.warnings = warnings;
         this.settings = settings;
         this.defaultAddress = defaultAddress;
@@ -43,11 +45,24 @@ final class ServiceFlags {
      * Reads the services.
      *
      * @param defaultAddress address of services that do not set one; null if it is not known yet
+     * @param zone zone of services that do not set one
      * @param warnings receives the warnings to log at startup
      */
-    static List<ServiceDefinition> read(Settings settings, @Nullable String defaultAddress, List<String> warnings)
+    static List<ServiceDefinition> read(
+            Settings settings, @Nullable String defaultAddress, String zone, List<String> warnings)
             throws ConfigException {
-        return new ServiceFlags(settings, defaultAddress, warnings).services();
+        return new ServiceFlags(settings, defaultAddress, zone, warnings).services();
+    }
+
+    /** Returns the zone of the agent; empty for none. */
+    static String zone(Settings settings) throws ConfigException {
+        return settings.value(settings.has(Flag.ZONE) ? Flag.ZONE : Flag.SERVICE_ZONE, "", text -> {
+            try {
+                return ServiceDefinition.named("any").port(1).zone(text).build().zone();
+            } catch (InvalidServiceException e) {
+                throw new ConfigException(String.valueOf(e.getMessage()));
+            }
+        });
     }
 
     private List<ServiceDefinition> services() throws ConfigException {
@@ -64,6 +79,7 @@ final class ServiceFlags {
                                     Path.of(name),
                                     Values.fileOfStart(file, settings.files()),
                                     defaultAddress,
+                                    zone,
                                     warnings)));
         }
         if (file != null) {
@@ -92,7 +108,7 @@ final class ServiceFlags {
                     .port(Values.read(port, 0, text -> (int) Values.number(text, 1, 65_535)))
                     .id(text(Flag.SERVICE_ID, null))
                     .address(text(Flag.SERVICE_ADDRESS, defaultAddress))
-                    .zone(settings.value(Flag.SERVICE_ZONE, "", text -> text))
+                    .zone(settings.value(Flag.SERVICE_ZONE, zone, text -> text))
                     .weight(settings.value(Flag.SERVICE_WEIGHT, ServiceDefinition.DEFAULT_WEIGHT, text ->
                             (int) Values.number(text, 1, 65_535)))
                     .ttl(Duration.ofSeconds(

@@ -21,9 +21,11 @@ final class ServicesFile {
             List.of("name", "id", "address", "port", "zone", "weight", "tags", "meta", "ttl", "checks");
 
     private final @Nullable String defaultAddress;
+    private final String defaultZone;
     private final Consumer<String> warnings;
 
-    private ServicesFile(@Nullable String defaultAddress, Consumer<String> warnings) {
+    private ServicesFile(@Nullable String defaultAddress, String defaultZone, Consumer<String> warnings) {
+        this.defaultZone = defaultZone;
         this.defaultAddress = defaultAddress;
         this.warnings = warnings;
     }
@@ -34,10 +36,11 @@ final class ServicesFile {
      * @param defaultAddress address of services that do not set one; null if it is not known yet
      * @param warnings receives the warnings to log at startup
      */
-    static List<ServiceDefinition> read(Path file, String text, @Nullable String defaultAddress, List<String> warnings)
+    static List<ServiceDefinition> read(
+            Path file, String text, @Nullable String defaultAddress, String defaultZone, List<String> warnings)
             throws ConfigException {
         try {
-            return new ServicesFile(defaultAddress, warning -> warnings.add(file + ": " + warning))
+            return new ServicesFile(defaultAddress, defaultZone, warning -> warnings.add(file + ": " + warning))
                     .services(YamlNode.parse(text));
         } catch (ConfigException e) {
             throw new ConfigException(file + ": " + e.line());
@@ -69,7 +72,7 @@ final class ServicesFile {
         YamlNode.Entry port = required(mapping, "port");
         try {
             ServiceDefinition.Builder service =
-                    ServiceDefinition.named(name.text()).address(defaultAddress);
+                    ServiceDefinition.named(name.text()).address(defaultAddress).zone(defaultZone);
             service.port(port.read(text -> (int) Values.number(text, 1, 65_535)));
             for (YamlNode.Entry entry : mapping.entries().values()) {
                 apply(service, entry);

@@ -58,6 +58,27 @@ class ServiceConfigTest {
     }
 
     @Test
+    void zoneOfAgentAndZoneOfServiceAreEachOthersDefault() throws Exception {
+        String service = "--service a --service-port 1 ";
+        assertEquals("", load(service, Map.of()).discovery().zone());
+        assertEquals(
+                "b", load(service + "--service-zone b", Map.of()).discovery().zone());
+        assertEquals("a", only(service, Map.of("ROLLCALL_ZONE", "a")).zone());
+        AgentConfig.Discovery both =
+                load(service + "--zone a --service-zone b", Map.of()).discovery();
+        assertEquals("a b", both.zone() + " " + both.services().get(0).zone());
+        Path file =
+                Files.writeString(dir.resolve("s.yaml"), "services: [{name: a, port: 1}, {name: b, port: 2, zone: b}]");
+        assertEquals(
+                List.of("a", "b"),
+                load("--zone a --services-file " + file, Map.of()).discovery().services().stream()
+                        .map(ServiceDefinition::zone)
+                        .toList());
+        assertEquals(
+                "--zone: zone is too long: use at most 512 characters", refused("--zone " + "z".repeat(513), Map.of()));
+    }
+
+    @Test
     void parsesServiceVariables() throws ConfigException {
         ServiceDefinition service = only(
                 "",
