@@ -27,12 +27,14 @@ import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.history.History;
 import dev.rollcall.registry.local.LocalServicesOptions;
+import dev.rollcall.registry.local.Reconfiguration;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.port.HostLookup;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.OnDemand;
+import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.ext.web.Router;
 import java.util.List;
@@ -52,7 +54,7 @@ final class Discovery {
     /** Lookups of this many checks that are registered at runtime can run in parallel. */
     private static final int RUNTIME_CHECKS = 8;
 
-    private final AgentConfig config;
+    private final boolean protection;
     private final DnsServer dns;
     /** Configured addresses that this host has had at any time. */
     private final Set<String> ownAddresses = ConcurrentHashMap.newKeySet();
@@ -65,6 +67,8 @@ final class Discovery {
     private final History history;
     private final KvRoutes consulKeys;
     private final List<Consumer<Router>> routes;
+    private volatile List<ServiceDefinition> configured;
+
     /** Address of this host as seen by other agents; a loopback address while it is unknown. */
     private volatile String hostAddress = "127.0.0.1";
 
@@ -78,7 +82,8 @@ final class Discovery {
             AgentRole role,
             StatusProbes probes,
             long maxConnections) {
-        this.config = config;
+        this.configured = config.discovery().services();
+        this.protection = config.discovery().protection();
         this.dns = dns;
         this.ownAddresses.addAll(ownAddresses);
         String agentId = config.identity().agentId();
@@ -193,7 +198,11 @@ final class Discovery {
 
     /** Configured service addresses that are assigned to this host, rather than to another host or to a NAT gateway. */
     static List<String> ownAddresses(AgentConfig config) {
-        return config.discovery().services().stream()
+        return ownAddresses(config.discovery().services());
+    }
+
+    private static List<String> ownAddresses(List<ServiceDefinition> services) {
+        return services.stream()
                 .map(ServiceDefinition::address)
                 .filter(address ->
                         address != null && !HostAddress.isLoopback(address) && HostAddress.isAssigned(address))
@@ -231,9 +240,17 @@ final class Discovery {
     void start() {
         registry.start();
         history.start();
-        if (config.discovery().protection()) {
+        if (protection) {
             history.restoreLosses(registry.table());
         }
+    }
+
+    /** See {@link dev.rollcall.registry.local.LocalServices#reconfigure}. */
+    Future<Reconfiguration> reconfigure(List<ServiceDefinition> services) {
+        return registry.services().reconfigure(services).onSuccess(done -> {
+            configured = services;
+            ownAddresses.addAll(ownAddresses(services));
+        });
     }
 
     /** Closes what is left after the registry and the history have stopped. */
@@ -260,11 +277,11 @@ final class Discovery {
             return;
         }
         // An interface can get its address after the start of the agent.
-        ownAddresses.addAll(ownAddresses(config));
-        for (String configured : ownAddresses) {
-            registry.services().replaceAddress(configured, HostAddress.isUnassigned(configured) ? address : configured);
+        ownAddresses.addAll(ownAddresses(configured));
+        for (String given : ownAddresses) {
+            registry.services().replaceAddress(given, HostAddress.isUnassigned(given) ? address : given);
         }
-        for (ServiceDefinition service : config.discovery().services()) {
+        for (ServiceDefinition service : configured) {
             String serviceAddress = service.address();
             if (serviceAddress != null && HostAddress.isLoopback(serviceAddress)) {
                 log.warn(

@@ -30,6 +30,12 @@ final class HostAddresses {
         replacements.put(configured, replacement);
     }
 
+    /** Returns the service and the id that a definition has now. */
+    String nameOf(ServiceDefinition declared) {
+        ServiceDefinition complete = complete(declared);
+        return declared.name() + "/" + (complete != null ? complete : declared.at(UNKNOWN)).id();
+    }
+
     /** Returns the definition with address, id and checks; null while the address is unknown. */
     @Nullable
     ServiceDefinition complete(ServiceDefinition declared) {

@@ -211,6 +211,19 @@ public final class LocalServices {
         });
     }
 
+    /**
+     * Replaces the services of the agent's configuration. Those that have not changed are not touched, changed ones keep their
+     * traffic and their drain, and the others are deregistered in the background.
+     */
+    public Future<Reconfiguration> reconfigure(List<ServiceDefinition> configured) {
+        return loop.call(() -> {
+            Reconfiguration done = registrations.reconfigure(configured, addresses::nameOf, removed -> {
+                var unused = deregister(removed, "removed from the configuration");
+            });
+            return saveOrWarn(!done.changed().isEmpty()).map(done);
+        });
+    }
+
     /** Returns the state of all local services. */
     public Future<List<LocalService>> list() {
         return loop.call(() -> Future.succeededFuture(

@@ -230,7 +230,7 @@ final class Registration implements InstanceReconciler.Desired {
     /** Changes the definition in place. The service and id must be the same. */
     void change(ServiceDefinition newDeclared) {
         declared = newDeclared;
-        heapBytes = newDeclared.heapBytes();
+        heapBytes = configured ? 0 : newDeclared.heapBytes();
         refresh();
     }
 

@@ -9,11 +9,14 @@ import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -270,6 +273,48 @@ final class Registrations {
         return definition.withChecks(checks);
     }
 
+    /**
+     * Replaces the configured services, and touches only those that differ. As at the start, the configuration replaces a
+     * registration at runtime.
+     *
+     * @param naming returns the service and the id that a definition has on this host
+     * @param deregister has to {@link #remove} the registration
+     */
+    Reconfiguration reconfigure(
+            List<ServiceDefinition> definitions,
+            Function<ServiceDefinition, String> naming,
+            Consumer<Registration> deregister) {
+        requireDistinct(definitions);
+        Map<String, ServiceDefinition> wanted = new LinkedHashMap<>();
+        definitions.forEach(definition -> wanted.put(naming.apply(definition), definition));
+        List<Registration> replaced = all.stream()
+                .filter(one -> one.isConfigured() || wanted.containsKey(naming.apply(one.declared())))
+                .toList();
+        List<String> changed = new ArrayList<>();
+        List<String> removed = new ArrayList<>();
+        for (Registration registration : replaced) {
+            String name = naming.apply(registration.declared());
+            ServiceDefinition definition = registration.isConfigured() ? wanted.remove(name) : null;
+            if (definition == null) {
+                removed.add(name);
+                deregister.accept(registration);
+            } else if (!definition.equals(registration.declared())) {
+                changed.add(name);
+                usedChecks += definition.checks().size()
+                        - registration.declared().checks().size();
+                registration.change(definition);
+                index(registration);
+            }
+        }
+        wanted.forEach((name, definition) -> {
+            Registration added = factory.create(definition, true);
+            added.setAgentMaintenance(agentMaintenance);
+            add(added);
+            startAfterDeparture(added, name);
+        });
+        return new Reconfiguration(List.copyOf(wanted.keySet()), changed, removed);
+    }
+
     /** Adds a check to an instance, or replaces the one with the same id. */
     boolean addCheck(String service, String id, CheckDefinition check, String user) {
         Registration registration = require(service, id);
@@ -349,9 +394,17 @@ final class Registrations {
     private void startAfterDeparture(Registration added, String key) {
         Future<Void> departure = leaving.get(key);
         if (departure != null) {
-            departure.onComplete(ignored -> added.refresh());
+            departure.onComplete(ignored -> start(added));
         } else if (started) {
-            added.refresh();
+            start(added);
+        }
+    }
+
+    /** The id of a configured service can derive from its address, which it gets now. */
+    private void start(Registration added) {
+        added.refresh();
+        if (added.isConfigured() && contains(added)) {
+            index(added);
         }
     }
 

@@ -1,0 +1,12 @@
+package dev.rollcall.registry.local;
+
+import java.util.List;
+
+/** What {@link LocalServices#reconfigure} has done. Each element is the service and the id of an instance: {@code web/web-1}. */
+public record Reconfiguration(List<String> added, List<String> changed, List<String> removed) {
+    public Reconfiguration {
+        added = List.copyOf(added);
+        changed = List.copyOf(changed);
+        removed = List.copyOf(removed);
+    }
+}
