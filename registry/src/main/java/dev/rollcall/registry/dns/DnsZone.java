@@ -6,6 +6,7 @@ import io.netty.handler.codec.dns.DnsResponseCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,11 +47,17 @@ public final class DnsZone {
 
     /** @param domain in lower case, without the final dot */
     public DnsZone(String domain) {
+        this(domain, DnsBalance.ROUND_ROBIN);
+    }
+
+    /** @param domain in lower case, without the final dot */
+    @API(status = API.Status.INTERNAL)
+    public DnsZone(String domain, DnsBalance balance) {
         this.domain = domain + ".";
         this.serviceSuffix = SERVICE + "." + this.domain;
         this.noEndpoints = new EndpointGroup(List.of(), serviceSuffix);
         this.unknown = new EndpointGroup(List.of(), serviceSuffix);
-        this.services = new ServiceNamesCache(serviceSuffix);
+        this.services = new ServiceNamesCache(serviceSuffix, balance);
     }
 
     /** Sets the IP addresses of this name server, which its NS record refers to. Thread-safe. */
@@ -126,16 +133,16 @@ public final class DnsZone {
                         question.ttlSeconds(),
                         EndpointGroup.instanceName(instance, serviceSuffix),
                         null));
-        return existing(question, question.name(), names);
+        return existing(question, question.name(), new RecordSet(names));
     }
 
     private DnsAnswer answerForward(Question question) {
         String name = question.name();
         if (name.equals(domain)) {
-            return existing(question, domain, apexRecords(question));
+            return existing(question, domain, new RecordSet(apexRecords(question)));
         }
         if (name.equals(serverName())) {
-            return existing(question, domain, serverRecords(question.ttlSeconds(), question.type()));
+            return existing(question, domain, new RecordSet(serverRecords(question.ttlSeconds(), question.type())));
         }
         List<String> labels =
                 List.of(name.substring(0, name.length() - domain.length() - 1).split("\\.", -1));
@@ -149,12 +156,13 @@ public final class DnsZone {
             return new DnsAnswer(
                     DnsResponseCode.NXDOMAIN, name, question.type(), List.of(), 0, authority(question, domain));
         }
-        List<DnsRecord> records =
-                group == null ? List.of() : group.records(question.type(), question.ttlSeconds(), question.rotation());
-        if (datacenter < labels.size() && !records.isEmpty()) {
+        RecordSet found = group == null
+                ? RecordSet.EMPTY
+                : group.records(question.type(), question.ttlSeconds(), question.rotation());
+        if (datacenter < labels.size() && !found.records().isEmpty()) {
             datacenterListener.accept(labels.get(datacenter));
         }
-        return existing(question, domain, records);
+        return existing(question, domain, found);
     }
 
     private List<DnsRecord> apexRecords(Question question) {
@@ -255,7 +263,8 @@ public final class DnsZone {
     }
 
     /** Returns the answer for an existing name, which may have no records of the requested type. */
-    private DnsAnswer existing(Question question, String zone, List<DnsRecord> records) {
+    private DnsAnswer existing(Question question, String zone, RecordSet found) {
+        List<DnsRecord> records = found.records();
         List<DnsRecord> answers = question.type().equals(DnsRecordType.ANY) && records.isEmpty()
                 ? List.of(DnsRecord.any(domain, question.ttlSeconds()))
                 : records;
@@ -264,7 +273,7 @@ public final class DnsZone {
                 question.name(),
                 question.type(),
                 answers,
-                answers.isEmpty() ? 0 : Math.floorMod(question.rotation(), answers.size()),
+                found.first(question.rotation()),
                 answers.isEmpty() ? authority(question, zone) : null);
     }
 }

@@ -1,9 +1,11 @@
 package dev.rollcall.registry.dns;
 
+import dev.rollcall.registry.balance.TrafficShares;
 import dev.rollcall.registry.model.Instance;
 import io.netty.handler.codec.dns.DnsRecordType;
 import java.util.AbstractList;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -13,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The endpoints of one DNS name and their records, which are cached per type. */
@@ -26,23 +29,28 @@ final class EndpointGroup {
     /** A larger group keeps no records, but creates those of each response. */
     private static final long MAX_CACHED_RECORDS = ServiceNamesCache.MAX_BYTES / 2 / RECORD_BYTES;
 
+    /** Memory of an endpoint in a weighted order, with its weight for SRV records. */
+    private static final int SHARE_BYTES = 80;
+
     private final List<Instance> endpoints;
+    private final DnsBalance balance;
     private final LongConsumer onCached;
     private final String serviceSuffix;
-    private volatile Prepared prepared = new Prepared(-1, List.of(), Map.of());
+    private volatile Prepared prepared = new Prepared(-1, RecordSet.EMPTY, Map.of());
 
-    private record Prepared(int ttlSeconds, List<DnsRecord> aliases, Map<DnsRecordType, List<DnsRecord>> records) {}
+    private record Prepared(int ttlSeconds, RecordSet aliases, Map<DnsRecordType, RecordSet> records) {}
 
     /** Creates a group for one query. */
     EndpointGroup(List<Instance> endpoints, String serviceSuffix) {
-        this(endpoints, serviceSuffix, bytes -> {});
+        this(endpoints, serviceSuffix, DnsBalance.ROUND_ROBIN, bytes -> {});
     }
 
     /**
      * @param serviceSuffix suffix of service names, for example {@code service.rollcall.}
      * @param onCached receives the memory of the records that the group keeps
      */
-    EndpointGroup(List<Instance> endpoints, String serviceSuffix, LongConsumer onCached) {
+    EndpointGroup(List<Instance> endpoints, String serviceSuffix, DnsBalance balance, LongConsumer onCached) {
+        this.balance = balance;
         this.onCached = onCached;
         this.endpoints = endpoints;
         this.serviceSuffix = serviceSuffix;
@@ -54,22 +62,22 @@ final class EndpointGroup {
      *
      * @param rotation selects the target of the CNAME, because a name can have only one
      */
-    List<DnsRecord> records(DnsRecordType type, int ttlSeconds, int rotation) {
+    RecordSet records(DnsRecordType type, int ttlSeconds, int rotation) {
         Prepared known = prepared;
         if (known.ttlSeconds() != ttlSeconds) {
             known = new Prepared(ttlSeconds, aliases(ttlSeconds), new ConcurrentHashMap<>());
             prepared = known;
         }
-        List<DnsRecord> aliases = known.aliases();
-        if (!aliases.isEmpty() && !type.equals(DnsRecordType.SRV)) {
-            return List.of(aliases.get(Math.floorMod(rotation, aliases.size())));
+        RecordSet aliases = known.aliases();
+        if (!aliases.records().isEmpty() && !type.equals(DnsRecordType.SRV)) {
+            return new RecordSet(List.of(aliases.records().get(aliases.first(rotation))));
         }
         if (type.equals(DnsRecordType.TXT)) {
             return texts(known);
         }
         boolean served =
                 type.equals(DnsRecordType.A) || type.equals(DnsRecordType.AAAA) || type.equals(DnsRecordType.SRV);
-        return served ? known.records().computeIfAbsent(type, missing -> make(missing, ttlSeconds)) : List.of();
+        return served ? known.records().computeIfAbsent(type, missing -> make(missing, ttlSeconds)) : RecordSet.EMPTY;
     }
 
     boolean isEmpty() {
@@ -77,8 +85,8 @@ final class EndpointGroup {
     }
 
     /** Returns the distinct metadata, until it exceeds the size of a response. */
-    private List<DnsRecord> texts(Prepared known) {
-        List<DnsRecord> cached = known.records().get(DnsRecordType.TXT);
+    private RecordSet texts(Prepared known) {
+        RecordSet cached = known.records().get(DnsRecordType.TXT);
         if (cached != null) {
             return cached;
         }
@@ -93,17 +101,18 @@ final class EndpointGroup {
                 }
             }
         }
-        List<DnsRecord> texts = List.copyOf(records.values());
+        RecordSet texts = new RecordSet(List.copyOf(records.values()));
         if (length <= MAX_CACHED_TEXT) {
             known.records().put(DnsRecordType.TXT, texts);
-            onCached.accept((long) texts.size() * RECORD_BYTES / 2 + 2L * length);
+            onCached.accept((long) records.size() * RECORD_BYTES / 2 + 2L * length);
         }
         return texts;
     }
 
-    private List<DnsRecord> make(DnsRecordType type, int ttlSeconds) {
+    private RecordSet make(DnsRecordType type, int ttlSeconds) {
         if (type.equals(DnsRecordType.SRV)) {
-            return distinct(instance -> service(instance, ttlSeconds), DnsRecord::data);
+            ToIntFunction<Instance> weight = srvWeights();
+            return distinct(instance -> service(instance, weight.applyAsInt(instance), ttlSeconds), DnsRecord::data);
         }
         return distinct(
                 instance -> {
@@ -113,9 +122,31 @@ final class EndpointGroup {
                 DnsRecord::data);
     }
 
+    /** Clients of SRV records select by the weights in them, so these have to express the spill-over. */
+    private ToIntFunction<Instance> srvWeights() {
+        if (balance.zone().isEmpty()) {
+            return Instance::effectiveWeight;
+        }
+        List<Instance> listed = having(instance -> service(instance, 0, 0));
+        int[] weights = DnsBalance.srvWeights(listed, balance.shares(listed));
+        Map<String, Integer> byId = new HashMap<>();
+        for (int i = 0; i < weights.length; i++) {
+            byId.put(listed.get(i).id(), weights[i]);
+        }
+        return instance -> byId.getOrDefault(instance.id(), 0);
+    }
+
+    private List<Instance> having(Function<Instance, @Nullable DnsRecord> recordOf) {
+        return endpoints.stream()
+                .filter(instance -> recordOf.apply(instance) != null)
+                .toList();
+    }
+
     /** Instances on the same host have the same address, and a record must not appear twice in a response. */
-    private List<DnsRecord> distinct(
-            Function<Instance, @Nullable DnsRecord> recordOf, Function<DnsRecord, String> key) {
+    private RecordSet distinct(Function<Instance, @Nullable DnsRecord> recordOf, Function<DnsRecord, String> key) {
+        if (balance.weighted()) {
+            return weighted(recordOf, key);
+        }
         Set<String> keys = new HashSet<>();
         List<Instance> owners = new ArrayList<>();
         for (Instance instance : endpoints) {
@@ -124,6 +155,37 @@ final class EndpointGroup {
                 owners.add(instance);
             }
         }
+        return new RecordSet(recordsOf(owners, recordOf));
+    }
+
+    /**
+     * Gives a record the shares of all its instances. Only endpoints with a record of the type count: those with IPv6
+     * addresses are no capacity for a client that asks for IPv4.
+     */
+    private RecordSet weighted(Function<Instance, @Nullable DnsRecord> recordOf, Function<DnsRecord, String> key) {
+        List<Instance> listed = having(recordOf);
+        long[] shares = balance.shares(listed);
+        Map<String, Integer> positions = new HashMap<>();
+        List<Instance> owners = new ArrayList<>();
+        long[] sums = new long[shares.length];
+        for (int i = 0; i < shares.length; i++) {
+            if (shares[i] > 0) {
+                Instance instance = listed.get(i);
+                String data = key.apply(Objects.requireNonNull(recordOf.apply(instance)));
+                int position = positions.computeIfAbsent(data, missing -> owners.size());
+                if (position == owners.size()) {
+                    owners.add(instance);
+                }
+                sums[position] += shares[i];
+            }
+        }
+        onCached.accept((long) listed.size() * SHARE_BYTES);
+        return owners.isEmpty()
+                ? RecordSet.EMPTY
+                : new RecordSet(recordsOf(owners, recordOf), TrafficShares.rotation(sums));
+    }
+
+    private List<DnsRecord> recordsOf(List<Instance> owners, Function<Instance, @Nullable DnsRecord> recordOf) {
         List<DnsRecord> records = onDemand(owners, instance -> Objects.requireNonNull(recordOf.apply(instance)));
         boolean keep = owners.size() <= MAX_CACHED_RECORDS;
         onCached.accept((long) owners.size() * (keep ? RECORD_BYTES : Integer.BYTES));
@@ -146,9 +208,9 @@ final class EndpointGroup {
     }
 
     /** Returns a CNAME for each host name; none if an endpoint has an IP address. */
-    private List<DnsRecord> aliases(int ttlSeconds) {
+    private RecordSet aliases(int ttlSeconds) {
         if (endpoints.stream().anyMatch(instance -> DnsRecord.addressBytes(instance.address()) != null)) {
-            return List.of();
+            return RecordSet.EMPTY;
         }
         return distinct(
                 instance -> DnsRecord.isDomainName(instance.address())
@@ -158,15 +220,14 @@ final class EndpointGroup {
                 alias -> DnsQuery.normalizedName(alias.data()));
     }
 
-    private @Nullable DnsRecord service(Instance instance, int ttlSeconds) {
+    private @Nullable DnsRecord service(Instance instance, int weight, int ttlSeconds) {
         String name = instanceName(instance, serviceSuffix);
         DnsRecord address = DnsRecord.address(name, ttlSeconds, instance.address());
         if (address == null && !DnsRecord.isDomainName(instance.address())) {
             return null;
         }
         String target = address == null ? withFinalDot(instance.address()) : name;
-        return DnsRecord.service(
-                serviceSuffix, ttlSeconds, instance.effectiveWeight(), instance.port(), target, address);
+        return DnsRecord.service(serviceSuffix, ttlSeconds, weight, instance.port(), target, address);
     }
 
     static String instanceName(Instance instance, String serviceSuffix) {

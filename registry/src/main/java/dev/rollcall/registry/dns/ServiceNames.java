@@ -22,6 +22,7 @@ final class ServiceNames {
 
     private final ServiceView view;
     private final String serviceSuffix;
+    private final DnsBalance balance;
     private final LongConsumer cached;
     private final EndpointGroup all;
     private volatile @Nullable Parts parts;
@@ -37,11 +38,12 @@ final class ServiceNames {
      * @param serviceSuffix suffix of service names, for example {@code service.rollcall.}
      * @param cached receives the memory of the records and indexes that are kept
      */
-    ServiceNames(ServiceView view, String serviceSuffix, LongConsumer cached) {
+    ServiceNames(ServiceView view, String serviceSuffix, DnsBalance balance, LongConsumer cached) {
+        this.balance = balance;
         this.cached = cached;
         this.view = view;
         this.serviceSuffix = serviceSuffix;
-        this.all = new EndpointGroup(view.endpoints(), serviceSuffix, cached);
+        this.all = new EndpointGroup(view.endpoints(), serviceSuffix, balance, cached);
     }
 
     /** Whether this index was built from the current state of the service. */
@@ -156,7 +158,7 @@ final class ServiceNames {
 
     private Map<String, EndpointGroup> groups(Map<String, List<Instance>> lists) {
         Map<String, EndpointGroup> groups = new HashMap<>();
-        lists.forEach((name, list) -> groups.put(name, new EndpointGroup(list, serviceSuffix, cached)));
+        lists.forEach((name, list) -> groups.put(name, new EndpointGroup(list, serviceSuffix, balance, cached)));
         return groups;
     }
 }

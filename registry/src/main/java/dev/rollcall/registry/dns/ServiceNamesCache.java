@@ -18,10 +18,12 @@ final class ServiceNamesCache {
     private static final int SERVICE_BYTES = 400;
 
     private final String serviceSuffix;
+    private final DnsBalance balance;
     private final Map<String, SoftReference<ServiceNames>> byLabel = new ConcurrentHashMap<>();
     private final AtomicLong builtBytes = new AtomicLong();
 
-    ServiceNamesCache(String serviceSuffix) {
+    ServiceNamesCache(String serviceSuffix, DnsBalance balance) {
+        this.balance = balance;
         this.serviceSuffix = serviceSuffix;
     }
 
@@ -43,7 +45,7 @@ final class ServiceNamesCache {
         }
         if (names == null || !names.isOf(view)) {
             built(SERVICE_BYTES);
-            names = new ServiceNames(view, serviceSuffix, this::built);
+            names = new ServiceNames(view, serviceSuffix, balance, this::built);
             byLabel.put(label, new SoftReference<>(names));
         }
         return names;

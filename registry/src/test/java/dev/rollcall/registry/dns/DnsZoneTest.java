@@ -312,6 +312,7 @@ class DnsZoneTest {
         }
         int records = new EndpointGroup(instances, "service.rollcall.")
                 .records(DnsRecordType.TXT, 0, 0)
+                .records()
                 .size();
         assertEquals(DnsResponse.MAX_TCP_BYTES / 4_000 + 1, records, "one more than fits, so that TC is set");
     }

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.dns;
 
+import dev.rollcall.registry.dns.DnsBalance;
 import dev.rollcall.registry.model.HostPort;
 import java.util.List;
 
@@ -10,10 +11,17 @@ import java.util.List;
  * @param domain suffix of all service names, in lower case and without the final dot
  * @param ttlSeconds TTL of records
  * @param recursors name servers that queries for other names are forwarded to; empty refuses such queries
+ * @param balance selects and orders the records of endpoints
  */
-public record DnsConfig(List<HostPort> listen, String domain, int ttlSeconds, List<HostPort> recursors) {
+public record DnsConfig(
+        List<HostPort> listen, String domain, int ttlSeconds, List<HostPort> recursors, DnsBalance balance) {
     public DnsConfig {
         listen = List.copyOf(listen);
         recursors = List.copyOf(recursors);
+    }
+
+    /** Creates settings with round-robin. */
+    public DnsConfig(List<HostPort> listen, String domain, int ttlSeconds, List<HostPort> recursors) {
+        this(listen, domain, ttlSeconds, recursors, DnsBalance.ROUND_ROBIN);
     }
 }

@@ -66,7 +66,7 @@ public final class DnsServer {
         boolean idle = config.listen().isEmpty() && config.recursors().isEmpty();
         this.config = config;
         this.loop = idle ? null : Sockets.loop();
-        this.zone = new DnsZone(config.domain());
+        this.zone = new DnsZone(config.domain(), config.balance());
         Forwarder forwarder = loop == null || config.recursors().isEmpty()
                 ? null
                 : new Forwarder(loop.next(), config.recursors(), Forwarder.ATTEMPT_TIMEOUT_MS, counts);

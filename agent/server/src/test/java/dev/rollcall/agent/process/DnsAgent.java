@@ -50,7 +50,12 @@ final class DnsAgent implements AutoCloseable {
 
     /** Registers a healthy instance on behalf of another agent. */
     void put(String service, String id, String address, int port, String... tags) throws Exception {
-        JsonObject instance = new JsonObject()
+        put(instance(service, id, address, port, tags));
+    }
+
+    /** Returns the record of a healthy instance in the zone eu-a. */
+    static JsonObject instance(String service, String id, String address, int port, String... tags) {
+        return new JsonObject()
                 .put("service", service)
                 .put("id", id)
                 .put("address", address)
@@ -60,8 +65,13 @@ final class DnsAgent implements AutoCloseable {
                 .put("tags", new JsonArray(List.of(tags)))
                 .put("meta", new JsonObject().put("version", "1"))
                 .put("agent", new JsonObject().put("id", "test").put("epoch", 1));
+    }
+
+    void put(JsonObject instance) throws Exception {
         etcd.getKVClient()
-                .put(key(service, id), ByteSequence.from(instance.encode(), StandardCharsets.UTF_8))
+                .put(
+                        key(instance.getString("service"), instance.getString("id")),
+                        ByteSequence.from(instance.encode(), StandardCharsets.UTF_8))
                 .get(60, TimeUnit.SECONDS);
     }
 

@@ -1,0 +1,47 @@
+package dev.rollcall.registry.dns;
+
+import dev.rollcall.registry.balance.TrafficShares;
+import dev.rollcall.registry.model.Instance;
+import java.util.Arrays;
+import java.util.List;
+import org.apiguardian.api.API;
+
+/**
+ * How DNS responses distribute clients over the endpoints of a name.
+ *
+ * @param weighted whether the first record follows the rules of the gateways; otherwise each record is first in turn
+ * @param zone the zone that these rules prefer; empty for none
+ */
+@API(status = API.Status.INTERNAL)
+public record DnsBalance(boolean weighted, String zone) {
+    public static final DnsBalance ROUND_ROBIN = new DnsBalance(false, "");
+
+    private static final int MAX_SRV_WEIGHT = 65_535;
+
+    /** Returns the share of each endpoint, relative to the others; 0 for those that get no traffic from this zone. */
+    long[] shares(List<Instance> endpoints) {
+        return TrafficShares.of(
+                zone,
+                endpoints.stream().map(Instance::zone).toList(),
+                endpoints.stream().mapToLong(DnsBalance::weight).toArray());
+    }
+
+    /** Returns shares as weights of SRV records, which have 16 bits. Without spill-over they are the endpoints' own. */
+    static int[] srvWeights(List<Instance> endpoints, long[] shares) {
+        double unit = Double.MAX_VALUE;
+        for (int i = 0; i < shares.length; i++) {
+            if (shares[i] > 0) {
+                unit = Math.min(unit, (double) shares[i] / weight(endpoints.get(i)));
+            }
+        }
+        double divisor = Math.max(unit, (double) Arrays.stream(shares).max().orElse(0) / MAX_SRV_WEIGHT);
+        return Arrays.stream(shares)
+                .mapToInt(share -> (int) Math.max(1, Math.round(share / divisor)))
+                .toArray();
+    }
+
+    /** As in the gateways, an endpoint with the weight 0 still gets a little traffic. */
+    private static long weight(Instance endpoint) {
+        return Math.max(1, endpoint.effectiveWeight());
+    }
+}
