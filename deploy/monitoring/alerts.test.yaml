@@ -202,3 +202,23 @@ tests:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 7m
         exp_samples: [{ labels: '{alertname="RollcallListsIncomplete", instance="n1"}', value: 1 }]
+
+  - name: the backups of a member have stopped, or never began
+    interval: 1m
+    input_series:
+      - { series: 'rollcall_backup_age_seconds{job="rollcall", instance="slow"}', values: '0+60x65 300+60x55' }
+      - { series: 'rollcall_backup_interval_seconds{job="rollcall", instance="slow"}', values: '3600x120' }
+      - { series: 'rollcall_backup_age_seconds{job="rollcall", instance="stopped"}', values: '0+60x120' }
+      - { series: 'rollcall_backup_interval_seconds{job="rollcall", instance="stopped"}', values: '3600x120' }
+      - { series: 'rollcall_backup_age_seconds{job="rollcall", instance="never"}', values: 'Inf+0x120' }
+      - { series: 'rollcall_backup_interval_seconds{job="rollcall", instance="never"}', values: '3600x120' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 25m }
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 80m
+        exp_samples: [{ labels: '{alertname="RollcallBackupOverdue", instance="never"}', value: 1 }]
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 100m
+        exp_samples:
+          - { labels: '{alertname="RollcallBackupOverdue", instance="never"}', value: 1 }
+          - { labels: '{alertname="RollcallBackupOverdue", instance="stopped"}', value: 1 }

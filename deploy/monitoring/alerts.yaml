@@ -106,3 +106,14 @@ groups:
           description: >-
             The records need more memory than the agent has for them. Give it more memory, or register fewer or smaller
             records.
+
+      # Only members with --backup-dir have these metrics. Without a good backup, the age is infinite.
+      - alert: RollcallBackupOverdue
+        expr: rollcall_backup_age_seconds{job="rollcall"} > rollcall_backup_interval_seconds
+        for: 30m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} has no recent backup."
+          description: >-
+            The lines with "backup:" in its log say why. It needs a leader, and write permission and free space in its
+            --backup-dir.

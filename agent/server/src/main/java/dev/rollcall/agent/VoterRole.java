@@ -1,5 +1,7 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.backup.BackupConfig;
+import dev.rollcall.agent.backup.Backups;
 import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.config.AgentConfig;
@@ -46,6 +48,7 @@ final class VoterRole implements AgentRole {
     private final MemberBackend backend;
     private final Backend withLocks;
     private final AutoCompactor compactor;
+    private final @Nullable Backups backups;
     private volatile long leaderSinceNanos = System.nanoTime();
     private volatile boolean excluded;
 
@@ -83,6 +86,9 @@ final class VoterRole implements AgentRole {
                 member.info(),
                 member.proposer(),
                 System::nanoTime);
+        BackupConfig backup = config.storage().backups();
+        this.backups =
+                backup == null ? null : new Backups(backup, config.identity().name(), member, metrics);
         EtcdMetrics etcd = new EtcdMetrics(metrics);
         etcd.register(member);
         OpenStreams open = backend.openStreams();
@@ -205,11 +211,19 @@ final class VoterRole implements AgentRole {
 
     @Override
     public Future<Void> start() {
-        return member.start().onSuccess(v -> compactor.start(vertx));
+        return member.start().onSuccess(v -> {
+            compactor.start(vertx);
+            if (backups != null) {
+                backups.start();
+            }
+        });
     }
 
     @Override
     public void stop() {
+        if (backups != null) {
+            backups.stop();
+        }
         compactor.stop(vertx);
         backend.close();
         member.stop();

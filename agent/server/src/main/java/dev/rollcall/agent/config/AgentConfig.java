@@ -1,6 +1,7 @@
 package dev.rollcall.agent.config;
 
 import dev.rollcall.agent.access.AccessPolicy;
+import dev.rollcall.agent.backup.BackupConfig;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.base.WatchedFile;
 import dev.rollcall.agent.dns.DnsConfig;
@@ -113,8 +114,13 @@ public record AgentConfig(
      * @param dataDir directory of the store, and of the services that registered themselves; a client creates it for those
      * @param snapshots log retention and snapshot transfer rate
      * @param autoCompaction automatic compaction of old revisions
+     * @param backups null for none
      */
-    public record Storage(Path dataDir, Snapshots snapshots, AutoCompaction autoCompaction) {}
+    public record Storage(
+            Path dataDir,
+            Snapshots snapshots,
+            AutoCompaction autoCompaction,
+            @Nullable BackupConfig backups) {}
 
     /**
      * Listeners and host names.

@@ -25,6 +25,7 @@ public record Diagnosis(List<CheckOutcome> checks, Set<Endpoint> agents) {
             AgentChecks::clocks,
             AgentChecks::disks,
             MemberChecks::space,
+            BackupChecks::backups,
             CertificateChecks::certificates,
             ServiceChecks::services,
             ServiceChecks::registrations);

@@ -34,7 +34,7 @@ final class MetricSamples {
 
     private static double number(String text) {
         try {
-            return Double.parseDouble(text.replace("Inf", "Infinity"));
+            return Double.parseDouble(text.endsWith("Inf") ? text + "inity" : text);
         } catch (NumberFormatException otherFormat) {
             return Double.NaN;
         }

@@ -187,6 +187,8 @@ class DiagnosisTest {
 
     @Test
     void healthyClusterHasNoProblems() {
+        metricsOf(1).put("rollcall_backup_age_seconds", "60");
+        metricsOf(1).put("rollcall_backup_interval_seconds", "3600");
         List<CheckOutcome> checks = diagnose();
         assertEquals(List.of(), problems());
         assertEquals(
@@ -582,6 +584,24 @@ class DiagnosisTest {
         assertContains(
                 beginning + "o-1 of orders, check http://h/?(hidden) is critical: refused",
                 Diagnosis.of(agent, List.of(NOWHERE)).checks().toString());
+    }
+
+    @Test
+    void backups() {
+        assertContains("no member that responds has --backup-dir", diagnose().toString());
+        metricsOf(2).put("rollcall_backup_interval_seconds", "3600");
+        metricsOf(2).put("rollcall_backup_age_seconds", "Infinity");
+        metricsOf(2).put("process_start_time_seconds", Long.toString(NOW.getEpochSecond() - 5));
+        assertEquals(List.of(), problems(), "the first backup is running");
+        metricsOf(2).put("process_start_time_seconds", Long.toString(NOW.getEpochSecond() - 2_000));
+        assertContains("n2 has no backup yet, and the next one is overdue", onlyProblem("backups"));
+        metricsOf(2).put("rollcall_backup_age_seconds", "3700");
+        assertEquals(List.of(), problems(), "the next backup is running");
+        metricsOf(2).put("rollcall_backup_failures", "1");
+        assertContains("backup of n2 is 61 min old, and its last attempt has failed -> see", onlyProblem("backups"));
+        metricsOf(2).put("rollcall_backup_failures", "0");
+        metricsOf(2).put("rollcall_backup_age_seconds", "90000");
+        assertContains("backup of n2 is 25 h old, and the next one is overdue", onlyProblem("backups"));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.config.flags;
 
+import dev.rollcall.agent.backup.BackupConfig;
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.base.HttpUrl;
@@ -111,7 +112,8 @@ public final class ConfigLoader {
         }
         return new AgentConfig(
                 new AgentConfig.Identity(role, name, settings.has(Flag.NAME) ? name : hostName, hostName),
-                new AgentConfig.Storage(dataDir, snapshots(), autoCompaction()),
+                new AgentConfig.Storage(
+                        dataDir, snapshots(), autoCompaction(), role == ConfiguredRole.CLIENT ? null : backups()),
                 listeners,
                 tls,
                 cluster,
@@ -150,6 +152,29 @@ public final class ConfigLoader {
                 number(Flag.SNAPSHOT_CATCHUP_ENTRIES, 10_000, 0, 1_000_000_000),
                 settings.value(
                         Flag.SNAPSHOT_BYTES_PER_SECOND, 64L << 20, text -> Values.number(text, 1 << 10, 1L << 40)));
+    }
+
+    private @Nullable BackupConfig backups() throws ConfigException {
+        if (!settings.has(Flag.BACKUP_DIR)) {
+            Settings.Setting option =
+                    settings.get(settings.has(Flag.BACKUP_KEEP) ? Flag.BACKUP_KEEP : Flag.BACKUP_INTERVAL);
+            if (option != null) {
+                throw option.wrong("describes backups: add --backup-dir (or ROLLCALL_BACKUP_DIR)");
+            }
+            return null;
+        }
+        Duration interval = settings.value(Flag.BACKUP_INTERVAL, Duration.ofHours(1), text -> {
+            Duration given = Values.duration(text);
+            if (given.compareTo(Duration.ofSeconds(1)) < 0) {
+                throw new ConfigException(
+                        "'" + text + "' is too short: at least 1s; for no backups, remove --backup-dir");
+            }
+            return given;
+        });
+        return new BackupConfig(
+                Path.of(settings.value(Flag.BACKUP_DIR, "", ConfigLoader::path)),
+                interval,
+                number(Flag.BACKUP_KEEP, 30, 1, 10_000));
     }
 
     private AgentConfig.Discovery discovery(List<ServiceDefinition> services, String zone) throws ConfigException {

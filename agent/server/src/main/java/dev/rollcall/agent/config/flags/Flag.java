@@ -258,6 +258,14 @@ public enum Flag {
             "1h",
             "History to keep. A number without a unit means hours in periodic mode; 0 disables compaction."),
 
+    BACKUP_DIR(
+            Section.VOTER,
+            "DIR",
+            "",
+            "Directory in which this member saves verified backups of the store. Without it, none are made.",
+            Trait.OURS),
+    BACKUP_INTERVAL(Section.VOTER, "TIME", "1h", "Time between two backups; at least 1s.", Trait.OURS),
+    BACKUP_KEEP(Section.VOTER, "N", "30", "Number of backups to keep, 1 to 10000. Older ones are deleted.", Trait.OURS),
     CERTS_DIR(
             Section.TLS,
             "DIR",

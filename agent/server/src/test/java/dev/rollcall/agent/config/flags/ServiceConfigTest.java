@@ -142,6 +142,10 @@ class ServiceConfigTest {
                 "--service orders --service-port 80 --service-meta x|--service-meta: 'x' is not of the form key=value",
                 "--service orders --service-port 80 --ttl 1500ms|--ttl: '1500ms' is not a whole number of seconds such as 10s",
                 "--service orders --service-port 80 --ttl 1s|--service orders: ttl of 1s is out of range: use whole seconds from 2s to 24h",
+                "--backup-keep 3|--backup-keep: describes backups: add --backup-dir (or ROLLCALL_BACKUP_DIR)",
+                "--backup-dir b --backup-keep 0|--backup-keep: '0' is not a whole number from 1 to 10000",
+                "--backup-dir b --backup-interval 0s|--backup-interval: '0s' is too short: at least 1s; for no backups, remove --backup-dir",
+                "--backup-dir b --join a:1|--backup-dir contradicts --join: a client agent has no store; drop one of the two",
                 "--services-file /nonexistent.yaml|--services-file: /nonexistent.yaml does not exist",
             })
     void errorsNameTheFix(String line, String message) {

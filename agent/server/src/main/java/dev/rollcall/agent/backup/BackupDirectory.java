@@ -1,0 +1,206 @@
+package dev.rollcall.agent.backup;
+
+import dev.rollcall.agent.member.api.StateSnapshots;
+import dev.rollcall.storage.sqlite.SavedSnapshot;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The backups of one member in a directory, which other members and programs may share. A file is named {@code
+ * rollcall-MEMBER-CLUSTER-TIME-rREVISION.db}, and gets that name only after it is durable and verified. All methods block.
+ */
+final class BackupDirectory {
+    private static final Logger log = LoggerFactory.getLogger(BackupDirectory.class);
+    private static final DateTimeFormatter TIME =
+            DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+    private static final int PIECE_BYTES = 128 << 10;
+    private static final int MAX_NAME_LENGTH = 100;
+
+    /** The store may be on the same disk. It refuses writes at half of this, or at an eighth of a small disk. */
+    private static final long RESERVE_BYTES = 128L << 20;
+
+    private static final int RESERVE_PART = 4;
+
+    private final Path directory;
+    private final String prefix;
+    private final Pattern ownName;
+    private final Path part;
+
+    /** @param revision the backup holds at least this revision */
+    record Backup(Path file, Instant time, long revision) {}
+
+    BackupDirectory(Path directory, String member, long clusterId) {
+        this.directory = directory;
+        this.prefix = "rollcall-" + fileName(member) + "-" + Long.toHexString(clusterId) + "-";
+        this.ownName = Pattern.compile(Pattern.quote(prefix) + "(\\d{8}T\\d{6}Z)-r(\\d{1,18})\\.db");
+        this.part = directory.resolve("." + prefix + "part");
+    }
+
+    /** The name of a member can be long, and can have slashes. */
+    private static String fileName(String member) {
+        String plain =
+                member.substring(0, Math.min(member.length(), MAX_NAME_LENGTH)).replaceAll("[^\\w.-]", "_");
+        return plain.equals(member) ? plain : plain + "_" + Integer.toHexString(member.hashCode());
+    }
+
+    /** Returns the newest backup up to a time that is still intact; null if there is none. */
+    @Nullable
+    Backup lastGood(Instant now) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            return null;
+        }
+        for (Backup backup : newestFirst(now)) {
+            try {
+                verify(backup.file());
+                return backup;
+            } catch (IOException e) {
+                log.warn("backup: {}", e.getMessage());
+            }
+        }
+        return null;
+    }
+
+    /** Creates the directory, and fails if it cannot be written. Deletes the incomplete file of a killed agent. */
+    void prepare() throws IOException {
+        if (!Files.isDirectory(directory)) {
+            if (Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
+                throw new IOException("it is not a directory");
+            }
+            Files.createDirectories(directory, mode("rwx------"));
+        }
+        Files.deleteIfExists(part);
+        Files.delete(Files.createFile(part));
+    }
+
+    /** Writes a backup in the format of {@code rollcall snapshot save}. A failure leaves no file. */
+    Backup write(StateSnapshots.Snapshot snapshot, Instant time, long revision) throws IOException {
+        requireSpace(snapshot.sizeBytes());
+        Path file = directory.resolve(prefix + TIME.format(time) + "-r" + revision + ".db");
+        try {
+            copy(snapshot);
+            verify(part);
+            Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            Files.deleteIfExists(part);
+        }
+        // Before older backups are deleted, the name of this one must survive a loss of power.
+        try (FileChannel names = FileChannel.open(directory, StandardOpenOption.READ)) {
+            names.force(true);
+        }
+        return new Backup(file, time, revision);
+    }
+
+    private void requireSpace(long bytes) throws IOException {
+        long total = directory.toFile().getTotalSpace();
+        long free = directory.toFile().getUsableSpace();
+        long needed = bytes + Math.min(RESERVE_BYTES, total / RESERVE_PART);
+        // Some network file systems report no size.
+        if (total > 0 && free < needed) {
+            throw new IOException("its disk has " + (free >> 20) + " MiB free, and " + ((needed >> 20) + 1)
+                    + " MiB are needed: free some space");
+        }
+    }
+
+    private void copy(StateSnapshots.Snapshot snapshot) throws IOException {
+        try (FileChannel out = FileChannel.open(
+                part, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), mode("rw-------"))) {
+            MessageDigest sha = MessageDigest.getInstance("SHA-256");
+            for (long at = 0; at < snapshot.sizeBytes(); at += PIECE_BYTES) {
+                byte[] piece = snapshot.read(at, (int) Math.min(PIECE_BYTES, snapshot.sizeBytes() - at));
+                sha.update(piece);
+                append(out, piece);
+            }
+            append(out, sha.digest());
+            out.force(true);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every Java platform has SHA-256", e);
+        }
+    }
+
+    private static void append(FileChannel out, byte[] bytes) throws IOException {
+        ByteBuffer rest = ByteBuffer.wrap(bytes);
+        while (rest.hasRemaining()) {
+            out.write(rest);
+        }
+    }
+
+    /** Checks header, size and hash. The member has checked every row of the snapshot from which the hash was made. */
+    private static void verify(Path file) throws IOException {
+        var unused = SavedSnapshot.open(file);
+    }
+
+    /**
+     * Deletes all but the newest backups. Keeps those of a later time or revision than the one just written, so that neither a
+     * wrong clock nor a store that was emptied by mistake displaces them.
+     */
+    void prune(Backup written, int keep) throws IOException {
+        List<Backup> earlier = newestFirst(written.time()).stream()
+                .filter(backup -> backup.revision() <= written.revision())
+                .skip(keep)
+                .toList();
+        for (Backup backup : earlier) {
+            Files.deleteIfExists(backup.file());
+        }
+    }
+
+    private List<Backup> newestFirst(Instant until) throws IOException {
+        List<Backup> backups = new ArrayList<>();
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
+            for (Path file : files) {
+                Backup backup = parse(file);
+                if (backup != null && !backup.time().isAfter(until)) {
+                    backups.add(backup);
+                }
+            }
+        } catch (DirectoryIteratorException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+        backups.sort(Comparator.comparing(Backup::time)
+                .thenComparing(Backup::revision)
+                .reversed());
+        return backups;
+    }
+
+    /** Returns null for a file that this member has not written. */
+    private @Nullable Backup parse(Path file) {
+        Matcher name = ownName.matcher(String.valueOf(file.getFileName()));
+        if (!name.matches() || !Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
+            return null;
+        }
+        try {
+            return new Backup(file, TIME.parse(name.group(1), Instant::from), Long.parseLong(name.group(2)));
+        } catch (DateTimeParseException e) {
+            return null;
+        }
+    }
+
+    private static FileAttribute<?> mode(String permissions) {
+        return PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions));
+    }
+}

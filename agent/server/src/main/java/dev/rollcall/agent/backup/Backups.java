@@ -1,0 +1,151 @@
+package dev.rollcall.agent.backup;
+
+import dev.rollcall.agent.member.Member;
+import dev.rollcall.agent.member.api.StateSnapshots;
+import dev.rollcall.agent.metrics.Metrics;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Saves a backup of this member's store whenever the last good one is an interval old. It reads the store in this process, so it
+ * needs neither a user nor a certificate. It has a thread of its own, because a network file system can block for ever.
+ */
+public final class Backups {
+    private static final Logger log = LoggerFactory.getLogger(Backups.class);
+    private static final long POLL_MS = 500;
+    private static final long STOP_MS = 1_000;
+    private static final long FIRST_RETRY_MS = 60_000;
+    private static final int MAX_RETRY_DOUBLINGS = 4;
+
+    /** A member that is cut off or catching up must not report its outdated keys as a recent backup. */
+    private static final long MAX_DATA_AGE_MS = 10_000;
+
+    private final BackupConfig config;
+    private final Member member;
+    private final BackupDirectory directory;
+    private final Thread thread = new Thread(this::run, "backup");
+    private final AtomicInteger failures = new AtomicInteger();
+    private volatile @Nullable Instant lastGood;
+    private volatile boolean stopped;
+
+    /** @param name name of the member */
+    public Backups(BackupConfig config, String name, Member member, Metrics metrics) {
+        this.config = config;
+        this.member = member;
+        this.directory =
+                new BackupDirectory(config.directory(), name, member.info().clusterId());
+        thread.setDaemon(true);
+        metrics.gauge(
+                "rollcall_backup_age_seconds",
+                "Age of the last good backup of this member; infinite if there is none.",
+                this::ageSeconds);
+        metrics.gauge(
+                "rollcall_backup_interval_seconds",
+                "Configured time between two backups.",
+                () -> config.interval().toMillis() / 1e3);
+        metrics.gauge(
+                "rollcall_backup_failures", "Attempts that have failed since the last good backup.", failures::get);
+    }
+
+    public void start() {
+        thread.start();
+    }
+
+    /** Abandons a backup in progress. Blocks for a second at most. */
+    public void stop() {
+        stopped = true;
+        thread.interrupt();
+        try {
+            thread.join(STOP_MS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private double ageSeconds() {
+        Instant last = lastGood;
+        return last == null
+                ? Double.POSITIVE_INFINITY
+                : Math.max(0, Duration.between(last, Instant.now()).toMillis() / 1e3);
+    }
+
+    private void run() {
+        try {
+            BackupDirectory.Backup found = directory.lastGood(Instant.now());
+            lastGood = found == null ? null : found.time();
+        } catch (IOException e) {
+            log.warn("backup: cannot list {}: {}", config.directory(), reason(e));
+        }
+        try {
+            while (!stopped) {
+                boolean current = member.dataAgeMs().orElse(Long.MAX_VALUE) <= MAX_DATA_AGE_MS;
+                Thread.sleep(current && isDue() ? attempt() : POLL_MS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** A backup is also due after the clock was set back by an interval. */
+    private boolean isDue() {
+        Instant last = lastGood;
+        return last == null || Duration.between(last, Instant.now()).abs().compareTo(config.interval()) >= 0;
+    }
+
+    /** Returns the milliseconds to wait afterwards. */
+    private long attempt() throws InterruptedException {
+        BackupDirectory.Backup backup;
+        try {
+            backup = save();
+        } catch (IOException | ExecutionException | RuntimeException e) {
+            int doublings = Math.min(failures.getAndIncrement(), MAX_RETRY_DOUBLINGS);
+            long retryMs =
+                    Math.min(FIRST_RETRY_MS << doublings, config.interval().toMillis());
+            if (!stopped) {
+                log.warn(
+                        "backup: cannot save to {}: {}; earlier backups stay, next attempt in {} s",
+                        config.directory(),
+                        reason(e),
+                        retryMs / 1_000);
+            }
+            return retryMs;
+        }
+        lastGood = backup.time();
+        failures.set(0);
+        log.info("backup: saved and verified {}", backup.file());
+        try {
+            directory.prune(backup, config.keep());
+        } catch (IOException e) {
+            log.warn("backup: cannot delete old backups in {}: {}", config.directory(), reason(e));
+        }
+        return POLL_MS;
+    }
+
+    private BackupDirectory.Backup save() throws IOException, ExecutionException, InterruptedException {
+        directory.prepare();
+        Instant time = Instant.now();
+        long revision = member.state().kv().revision();
+        // If this wait is interrupted, the member deletes its copy at its next start.
+        CompletableFuture<StateSnapshots.Snapshot> saved =
+                member.copies().save().toCompletionStage().toCompletableFuture();
+        try (StateSnapshots.Snapshot snapshot = saved.get()) {
+            return directory.write(snapshot, time, revision);
+        }
+    }
+
+    private static String reason(Exception failure) {
+        Throwable cause =
+                failure instanceof ExecutionException && failure.getCause() != null ? failure.getCause() : failure;
+        return cause instanceof AccessDeniedException
+                ? "permission denied for the user " + System.getProperty("user.name")
+                : String.valueOf(cause.getMessage());
+    }
+}

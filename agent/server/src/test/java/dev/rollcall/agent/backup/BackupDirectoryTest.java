@@ -1,0 +1,76 @@
+package dev.rollcall.agent.backup;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.agent.member.api.StateSnapshots;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code BackupIT} tests backups of a real store. */
+class BackupDirectoryTest {
+    private static final Instant NOW = Instant.parse("2026-03-05T00:00:00Z");
+    private static final String NEWEST = "rollcall-n1-ab-20260305T000000Z-r50.db";
+
+    @Test
+    void prunesOnlyItsOwnEarlierBackups(@TempDir Path directory) throws IOException {
+        Set<String> kept = new TreeSet<>(List.of(
+                NEWEST,
+                "rollcall-n1-ab-20260304T000000Z-r50.db",
+                "rollcall-n1-ab-20990101T000000Z-r1.db",
+                "rollcall-n1-ab-20250101T000000Z-r51.db",
+                "rollcall-n2-ab-20250101T000000Z-r1.db",
+                "rollcall-n1-cd-20250101T000000Z-r1.db",
+                "rollcall-n1-ab-ab-20250101T000000Z-r1.db",
+                "rollcall-n1-ab-20250101T000000Z-r1.db.gz",
+                "rollcall-n1-ab-20251301T000000Z-r1.db",
+                "backup.db"));
+        for (String name : kept) {
+            Files.createFile(directory.resolve(name));
+        }
+        Files.createFile(directory.resolve("rollcall-n1-ab-20260303T000000Z-r9.db"));
+        Files.createFile(directory.resolve("rollcall-n1-ab-20260302T000000Z-r8.db"));
+        String link = "rollcall-n1-ab-20240101T000000Z-r1.db";
+        Files.createSymbolicLink(directory.resolve(link), Path.of(NEWEST));
+        kept.add(link);
+
+        new BackupDirectory(directory, "n1", 0xab)
+                .prune(new BackupDirectory.Backup(directory.resolve(NEWEST), NOW, 50), 2);
+
+        assertEquals(kept, Set.of(directory.toFile().list()));
+    }
+
+    @Test
+    void snapshotThatFailsVerificationLeavesNoFile(@TempDir Path parent) throws IOException {
+        Path directory = parent.resolve("a/b");
+        BackupDirectory backups = new BackupDirectory(directory, "../" + "n".repeat(250), 0xab);
+        backups.prepare();
+        String message = assertThrows(IOException.class, () -> backups.write(new Zeros(4_096), NOW, 1))
+                .toString();
+        assertTrue(message.contains("is not a snapshot"), message);
+        message = assertThrows(IOException.class, () -> backups.write(new Zeros(1L << 60), NOW, 1))
+                .toString();
+        assertTrue(message.contains("MiB are needed"), message);
+        assertEquals(List.of(), List.of(directory.toFile().list()));
+        assertNull(backups.lastGood(NOW));
+    }
+
+    private record Zeros(long sizeBytes) implements StateSnapshots.Snapshot {
+        @Override
+        public byte[] read(long offset, int length) {
+            return new byte[length];
+        }
+
+        @Override
+        public void close() {}
+    }
+}
