@@ -186,7 +186,7 @@ public final class ConfigLoader {
                 zone,
                 settings.bool(Flag.PROTECTION, true),
                 settings.bool(Flag.ENABLE_SCRIPT_CHECKS, false),
-                DnsFlags.read(settings),
+                DnsFlags.read(settings, zone),
                 settings.value(Flag.HOLD_SERVICES, Set.of(), ConfigLoader::serviceNames),
                 settings.bool(Flag.HOLD_USED_ONLY, false));
     }

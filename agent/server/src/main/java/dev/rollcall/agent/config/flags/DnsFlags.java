@@ -3,6 +3,7 @@ package dev.rollcall.agent.config.flags;
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.dns.DnsConfig;
 import dev.rollcall.agent.net.HostAddress;
+import dev.rollcall.registry.dns.DnsBalance;
 import dev.rollcall.registry.dns.DnsZone;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.HostPort;
@@ -30,7 +31,8 @@ final class DnsFlags {
 
     private DnsFlags() {}
 
-    static DnsConfig read(Settings settings) throws ConfigException {
+    /** @param zone zone of the agent; empty for none */
+    static DnsConfig read(Settings settings, String zone) throws ConfigException {
         List<HostPort> listen = settings.value(Flag.DNS_LISTEN, List.of(), DnsFlags::addresses);
         Settings.Setting recursor = settings.get(Flag.DNS_RECURSOR);
         List<HostPort> recursors = Values.read(recursor, List.of(), DnsFlags::recursors);
@@ -43,7 +45,20 @@ final class DnsFlags {
                 listen,
                 settings.value(Flag.DNS_DOMAIN, DnsZone.DEFAULT_DOMAIN, DnsFlags::domain),
                 settings.value(Flag.DNS_TTL, 0, DnsFlags::ttl),
-                recursors);
+                recursors,
+                settings.value(Flag.DNS_BALANCE, DnsBalance.ROUND_ROBIN, text -> balance(text, zone)));
+    }
+
+    private static DnsBalance balance(String rule, String zone) throws ConfigException {
+        if (rule.equals("zone") && zone.isEmpty()) {
+            throw new ConfigException("this agent has no zone to prefer: set --zone, or use the rule weight");
+        }
+        return switch (rule) {
+            case "round-robin" -> DnsBalance.ROUND_ROBIN;
+            case "weight" -> new DnsBalance(true, "");
+            case "zone" -> new DnsBalance(true, zone);
+            default -> throw new ConfigException("'" + rule + "' is not a rule: use round-robin, weight or zone");
+        };
     }
 
     /** Whether a listener of this host receives the queries for a name server. */

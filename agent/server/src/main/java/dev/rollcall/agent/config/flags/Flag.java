@@ -136,6 +136,12 @@ public enum Flag {
             "0s",
             "TTL of DNS records; at least 5s while the agent is disconnected from all members.",
             Trait.OURS),
+    DNS_BALANCE(
+            Section.DNS,
+            "RULE",
+            "round-robin",
+            "Which endpoint is first in a response: round-robin, weight, or zone for weights with a preference for --zone.",
+            Trait.OURS),
     DNS_RECURSOR(
             Section.DNS,
             "IP:PORT,..",

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.dns.DnsConfig;
+import dev.rollcall.registry.dns.DnsBalance;
 import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -39,6 +40,24 @@ class DnsFlagsTest {
     })
     void acceptsOtherRecursors(String listen, String recursor) throws ConfigException {
         assertEquals(1, read(listen, recursor).recursors().size());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"round-robin, false, ''", "weight, true, ''", "zone, true, eu-1"})
+    void readsBalance(String rule, boolean weighted, String zone) throws ConfigException {
+        String[] flags = {"--dns-balance", rule, "--zone", "eu-1"};
+        assertEquals(
+                new DnsBalance(weighted, zone),
+                ConfigLoader.load(flags, Map.of()).discovery().dns().balance());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"zone, set --zone", "random, 'use round-robin, weight or zone'"})
+    void refusesBalanceThatCannotWork(String rule, String advice) {
+        String[] flags = {"--dns-balance", rule};
+        String message = String.valueOf(assertThrows(ConfigException.class, () -> ConfigLoader.load(flags, Map.of()))
+                .getMessage());
+        assertTrue(message.contains(advice), message);
     }
 
     private static DnsConfig read(String listen, String recursor) throws ConfigException {
