@@ -2,6 +2,7 @@ package dev.rollcall.agent;
 
 import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.base.HttpUrl;
+import dev.rollcall.agent.base.Signals;
 import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.ClientOptions;
@@ -31,6 +32,8 @@ import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.agent.page.WebPageRoutes;
+import dev.rollcall.agent.reload.ReloadRoutes;
+import dev.rollcall.agent.reload.Reloader;
 import dev.rollcall.agent.runtime.IdleCheck;
 import dev.rollcall.agent.runtime.ShutdownSteps;
 import dev.rollcall.agent.runtime.ShutdownSteps.Step;
@@ -50,6 +53,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -92,6 +96,7 @@ public final class Agent {
     private final DnsServer dns;
     private final List<String> ownAddresses;
     private final WebPageRoutes page;
+    private final Reloader reloader;
     private @Nullable Components components;
     private volatile long outageTimer = -1;
     /** Whether the start is complete, so that shutdown has to deregister services and close components. */
@@ -150,6 +155,7 @@ public final class Agent {
         addPorts();
         new CertificateRefresh(vertx, config).start(metrics);
         this.dns = new DnsServer(config.discovery().dns(), metrics);
+        this.reloader = new Reloader(vertx, config.discovery().source(), metrics);
     }
 
     private void addPorts() {
@@ -227,6 +233,11 @@ public final class Agent {
         HostResolver.shortenJvmCache();
         log.info("rollcall {}, commit {}", Version.ROLLCALL, Version.COMMIT);
         config.log().warnings().forEach(log::warn);
+        // By default SIGHUP stops a JVM. A signal during the start takes effect after it.
+        CompletableFuture<Reloader> reloader = new CompletableFuture<>();
+        if (!Signals.handle("HUP", () -> reloader.join().reload())) {
+            log.warn("this JVM allows no handler for SIGHUP, which therefore stops the agent: use 'rollcall reload'");
+        }
         AtomicBoolean failed = new AtomicBoolean();
         try {
             ConfiguredRole role = config.identity().role();
@@ -239,6 +250,7 @@ public final class Agent {
                     new Agent(rejoin.isEmpty() ? complete : complete.joining(rejoin), role == ConfiguredRole.VOTER);
             // Before the start, which can take minutes for a large store.
             Runtime.getRuntime().addShutdownHook(new Thread(() -> agent.shutDown(failed.get()), "stop"));
+            reloader.complete(agent.reloader);
             agent.start();
             agent.awaitRemoval();
         } catch (RuntimeException e) {
@@ -316,6 +328,7 @@ public final class Agent {
                 calls));
         Discovery discovery = created.discovery();
         discovery.start();
+        reloader.start(discovery::reconfigure);
         created.role().followAddress(address -> addressChanged(discovery, address));
         outageTimer =
                 OutageWatch.start(vertx, created.role(), discovery.registry().table());
@@ -368,6 +381,7 @@ public final class Agent {
                 new OperatorRoutes.Parts(
                         config.hostNames(), created.health(), metrics, created.own(), created.probes()));
         diagnostics.mountOn(router);
+        new ReloadRoutes(reloader, created.discovery().gate()).mountOn(router);
         created.discovery().mountOn(router);
         gateway.mountOn(router);
         page.mountOn(router);

@@ -181,6 +181,7 @@ public record AgentConfig(
      * Settings of service discovery.
      *
      * @param services services that this agent registers
+     * @param source reads them again
      * @param drainDelay time to wait after draining an instance, so that clients stop using it
      * @param catalog whether filtered queries are enabled
      * @param datacenter name of the datacenter in responses of the Consul API
@@ -191,6 +192,7 @@ public record AgentConfig(
      */
     public record Discovery(
             List<ServiceDefinition> services,
+            ServiceSource source,
             Duration drainDelay,
             boolean catalog,
             String datacenter,

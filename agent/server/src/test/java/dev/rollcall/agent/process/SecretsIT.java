@@ -60,9 +60,6 @@ class SecretsIT {
             }
             AuthIT.awaitService(monitor);
             assertFalse(agent.log().contains("majority") || agent.log().contains("next-secret"), agent::log);
-
-            Files.writeString(services, "services: []");
-            awaitLine(agent, "has changed: restart the agent to apply it");
         }
     }
 

@@ -9,6 +9,7 @@ import dev.rollcall.agent.config.ConfiguredRole;
 import dev.rollcall.agent.config.HostName;
 import dev.rollcall.agent.config.LogFormat;
 import dev.rollcall.agent.config.LogLevel;
+import dev.rollcall.agent.config.ServiceSource;
 import dev.rollcall.agent.config.UnixSocketUrl;
 import dev.rollcall.agent.grpc.ConnectionLimits;
 import dev.rollcall.agent.grpc.KeepaliveTimes;
@@ -100,7 +101,8 @@ public final class ConfigLoader {
         AgentConfig.Tls tls =
                 TlsFlags.read(settings, name, role, ClusterFlags.isFirstStart(dataDir), listeners, cluster, warnings);
         String zone = ServiceFlags.zone(settings);
-        List<ServiceDefinition> services = ServiceFlags.read(settings, defaultAddress(advertise), zone, warnings);
+        ServicesFile.Source source = ServiceFlags.read(settings, defaultAddress(advertise), zone, warnings);
+        List<ServiceDefinition> services = source.load(warnings);
         warnOfDetectedAddress(role, advertise, cluster, services);
         if (role == ConfiguredRole.VOTER && settings.bool(Flag.HOLD_USED_ONLY, false)) {
             warnings.add("--hold-used-only has no effect: a voter holds all services");
@@ -118,7 +120,7 @@ public final class ConfigLoader {
                 tls,
                 cluster,
                 limits(role, cluster.timing().electionMs()),
-                discovery(services, zone),
+                discovery(services, source, zone),
                 AuthFlags.read(settings, warnings),
                 new AgentConfig.Log(
                         settings.value(Flag.LOG_OUTPUTS, List.of("stderr"), ConfigLoader::logOutputs),
@@ -177,9 +179,11 @@ public final class ConfigLoader {
                 number(Flag.BACKUP_KEEP, 30, 1, 10_000));
     }
 
-    private AgentConfig.Discovery discovery(List<ServiceDefinition> services, String zone) throws ConfigException {
+    private AgentConfig.Discovery discovery(List<ServiceDefinition> services, ServiceSource source, String zone)
+            throws ConfigException {
         return new AgentConfig.Discovery(
                 services,
+                source,
                 settings.duration(Flag.DRAIN_DELAY, Duration.ofSeconds(3)),
                 settings.bool(Flag.CATALOG, true),
                 settings.value(Flag.DATACENTER, "dc1", ConfigLoader::datacenter),

@@ -488,9 +488,10 @@ public enum Flag {
             Trait.APP),
     SERVICES_FILE(
             Section.SERVICE,
-            "FILE",
+            "FILE|DIR",
             "",
-            "YAML file that lists the services to register, instead of --service.",
+            "YAML file that lists the services to register, or a directory of such files. SIGHUP and 'rollcall reload'"
+                    + " read them again.",
             Trait.OURS),
     ENABLE_SCRIPT_CHECKS(
             Section.SERVICE,

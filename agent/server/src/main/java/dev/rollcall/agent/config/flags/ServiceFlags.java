@@ -7,7 +7,6 @@ import dev.rollcall.registry.model.CheckTls;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.StatusCodes;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -17,7 +16,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the services to register, from the service flags or from the services file. */
+/** Reads the service flags. */
 final class ServiceFlags {
     private static final List<Flag> CHECK_FLAGS = List.of(
             Flag.CHECK_INTERVAL,
@@ -42,16 +41,16 @@ final class ServiceFlags {
     }
 
     /**
-     * Reads the services.
+     * Reads the flags, but not yet the services files.
      *
      * @param defaultAddress address of services that do not set one; null if it is not known yet
      * @param zone zone of services that do not set one
      * @param warnings receives the warnings to log at startup
      */
-    static List<ServiceDefinition> read(
+    static ServicesFile.Source read(
             Settings settings, @Nullable String defaultAddress, String zone, List<String> warnings)
             throws ConfigException {
-        return new ServiceFlags(settings, defaultAddress, zone, warnings).services();
+        return new ServiceFlags(settings, defaultAddress, zone, warnings).source();
     }
 
     /** Returns the zone of the agent; empty for none. */
@@ -65,28 +64,13 @@ final class ServiceFlags {
         });
     }
 
-    private List<ServiceDefinition> services() throws ConfigException {
+    private ServicesFile.Source source() throws ConfigException {
         Settings.Setting service = settings.get(Flag.SERVICE);
-        Settings.Setting file = settings.get(Flag.SERVICES_FILE);
         if (service == null) {
             requireNoServiceFlags();
-            return file == null
-                    ? List.of()
-                    : distinct(Values.read(
-                            file,
-                            List.of(),
-                            name -> ServicesFile.read(
-                                    Path.of(name),
-                                    Values.fileOfStart(file, settings.files()),
-                                    defaultAddress,
-                                    zone,
-                                    warnings)));
         }
-        if (file != null) {
-            throw new ConfigException(
-                    service.origin() + " and " + file.origin() + " cannot be combined: put the service into the file");
-        }
-        return List.of(fromFlags(service));
+        return new ServicesFile.Source(
+                service == null ? null : fromFlags(service), settings.get(Flag.SERVICES_FILE), defaultAddress, zone);
     }
 
     private void requireNoServiceFlags() throws ConfigException {
@@ -238,21 +222,5 @@ final class ServiceFlags {
 
     private int count(Flag flag, int defaultValue) throws ConfigException {
         return settings.value(flag, defaultValue, text -> (int) Values.number(text, 1, 100));
-    }
-
-    /** Two instances with the same ID would overwrite each other's key. */
-    private static List<ServiceDefinition> distinct(List<ServiceDefinition> services) throws ConfigException {
-        List<String> seen = new ArrayList<>();
-        for (ServiceDefinition service : services) {
-            String host = service.address() == null ? "this host" : service.address();
-            String id = service.id() == null ? host + ":" + service.port() : service.id();
-            String key = service.name() + " " + id;
-            if (seen.contains(key)) {
-                throw new ConfigException("service " + service.name() + " is given twice as " + id
-                        + ": give each instance an id of its own");
-            }
-            seen.add(key);
-        }
-        return services;
     }
 }

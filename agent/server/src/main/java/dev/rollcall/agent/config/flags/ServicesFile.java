@@ -1,11 +1,13 @@
 package dev.rollcall.agent.config.flags;
 
 import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.config.ServiceFiles;
+import dev.rollcall.agent.config.ServiceSource;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,45 +15,92 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses the YAML file of {@code --services-file}: {@code services: [{name, port, id, address, zone, weight, tags, meta,
+ * Parses a YAML file of {@code --services-file}: {@code services: [{name, port, id, address, zone, weight, tags, meta,
  * ttl, checks: [..]}]}, see {@link CheckConfig}. Errors name line and column, and unknown keys are errors.
  */
 final class ServicesFile {
     private static final List<String> SERVICE_KEYS =
             List.of("name", "id", "address", "port", "zone", "weight", "tags", "meta", "ttl", "checks");
 
-    private final @Nullable String defaultAddress;
-    private final String defaultZone;
+    private final Source source;
+    private final Path file;
     private final Consumer<String> warnings;
+    /** The services of this and earlier files. */
+    private final Map<String, Placed> services;
 
-    private ServicesFile(@Nullable String defaultAddress, String defaultZone, Consumer<String> warnings) {
-        this.defaultZone = defaultZone;
-        this.defaultAddress = defaultAddress;
-        this.warnings = warnings;
-    }
+    private record Placed(ServiceDefinition service, String place) {}
 
     /**
-     * Parses the text of a file.
+     * The configured services.
      *
+     * @param ofFlags the service of {@code --service}; null for none
+     * @param files {@code --services-file}; null if it is not set
      * @param defaultAddress address of services that do not set one; null if it is not known yet
-     * @param warnings receives the warnings to log at startup
      */
-    static List<ServiceDefinition> read(
-            Path file, String text, @Nullable String defaultAddress, String defaultZone, List<String> warnings)
-            throws ConfigException {
-        try {
-            return new ServicesFile(defaultAddress, defaultZone, warning -> warnings.add(file + ": " + warning))
-                    .services(YamlNode.parse(text));
-        } catch (ConfigException e) {
-            throw new ConfigException(file + ": " + e.line());
+    record Source(
+            @Nullable ServiceDefinition ofFlags,
+            Settings.@Nullable Setting files,
+            @Nullable String defaultAddress,
+            String defaultZone)
+            implements ServiceSource {
+        /** Reads the files at the start. */
+        List<ServiceDefinition> load(List<String> warnings) throws ConfigException {
+            return Values.read(files, parse(Map.of(), warnings), name -> {
+                if (name.isBlank()) {
+                    throw new ConfigException("is empty: name a file or a directory");
+                }
+                return parse(ServiceFiles.read(Path.of(name), warnings), warnings);
+            });
+        }
+
+        @Override
+        public List<ServiceDefinition> reload(List<String> warnings) throws ConfigException {
+            if (files == null) {
+                warnings.add("this agent has no --services-file, so there is nothing to read");
+                return parse(Map.of(), warnings);
+            }
+            Path path = Path.of(files.value());
+            if (Files.exists(path) && !Files.isRegularFile(path) && !Files.isDirectory(path)) {
+                throw new ConfigException(
+                        path + " is a pipe or device, which is read only at the start: restart the agent");
+            }
+            Map<Path, String> texts = ServiceFiles.read(path, warnings);
+            for (Map.Entry<Path, String> text : texts.entrySet()) {
+                if (text.getValue().isBlank()) {
+                    throw new ConfigException(text.getKey()
+                            + " is empty, perhaps because it is being written: write 'services: []' for no services");
+                }
+            }
+            return parse(texts, warnings);
+        }
+
+        private List<ServiceDefinition> parse(Map<Path, String> texts, List<String> warnings) throws ConfigException {
+            Map<String, Placed> services = new LinkedHashMap<>();
+            if (ofFlags != null) {
+                services.put(ofFlags.name() + " " + instance(ofFlags), new Placed(ofFlags, "--service"));
+            }
+            for (Map.Entry<Path, String> text : texts.entrySet()) {
+                try {
+                    new ServicesFile(this, text.getKey(), services, warnings).read(YamlNode.parse(text.getValue()));
+                } catch (ConfigException e) {
+                    throw new ConfigException(text.getKey() + ": " + e.line());
+                }
+            }
+            return services.values().stream().map(Placed::service).toList();
         }
     }
 
-    private List<ServiceDefinition> services(@Nullable YamlNode root) throws ConfigException {
-        List<ServiceDefinition> services = new ArrayList<>();
+    private ServicesFile(Source source, Path file, Map<String, Placed> services, List<String> warnings) {
+        this.source = source;
+        this.file = file;
+        this.services = services;
+        this.warnings = warning -> warnings.add(file + ": " + warning);
+    }
+
+    private void read(@Nullable YamlNode root) throws ConfigException {
         if (root == null) {
             warnings.accept("the file is empty, so no service is registered: write 'services: []' if that is meant");
-            return services;
+            return;
         }
         for (YamlNode.Entry entry : root.asMapping("the file").entries().values()) {
             boolean known = entry.key().equals("services");
@@ -60,19 +109,33 @@ final class ServicesFile {
             }
             if (known && !entry.isEmpty()) {
                 for (YamlNode item : entry.value().asList("services")) {
-                    services.add(service(known(item.asMapping("a service"), SERVICE_KEYS)));
+                    add(service(known(item.asMapping("a service"), SERVICE_KEYS)), item.place());
                 }
             }
         }
-        return services;
+    }
+
+    /** Two instances with the same ID would overwrite each other's key. */
+    private void add(ServiceDefinition service, String place) throws ConfigException {
+        Placed first = services.put(service.name() + " " + instance(service), new Placed(service, file + ": " + place));
+        if (first != null) {
+            throw new ConfigException(place + ": service " + service.name() + " is given twice as " + instance(service)
+                    + ", first in " + first.place() + ": give each instance an id of its own");
+        }
+    }
+
+    private static String instance(ServiceDefinition service) {
+        String host = service.address() == null ? "this host" : service.address();
+        return service.id() == null ? host + ":" + service.port() : service.id();
     }
 
     private ServiceDefinition service(YamlNode.Mapping mapping) throws ConfigException {
         YamlNode.Entry name = required(mapping, "name");
         YamlNode.Entry port = required(mapping, "port");
         try {
-            ServiceDefinition.Builder service =
-                    ServiceDefinition.named(name.text()).address(defaultAddress).zone(defaultZone);
+            ServiceDefinition.Builder service = ServiceDefinition.named(name.text())
+                    .address(source.defaultAddress())
+                    .zone(source.defaultZone());
             service.port(port.read(text -> (int) Values.number(text, 1, 65_535)));
             for (YamlNode.Entry entry : mapping.entries().values()) {
                 apply(service, entry);

@@ -72,7 +72,8 @@ final class FlagsPage {
                 |---|---|
                 | certificates, keys, CA files, revocation lists, password files, keys of `--auth-token` | after a second; while a file is missing or invalid, its last content stays in use |
                 | `/etc/hosts`, `/etc/resolv.conf`, DNS records | for new connections, after 5 s at most |
-                | services file, configuration file | at the next start; the agent logs a warning |
+                | services files | at a [reload](services.md#reload) |
+                | configuration file | at the next start; the agent logs a warning |
                 | host name, the system's CA certificates, limits of memory and open files | at the next start |
 
                 To change a password without an outage, write it to the password files first, and then change the user. While the store

@@ -137,7 +137,7 @@ class ServiceConfigTest {
                 "--check tcp://a:1|--check describes a service: name it with --service (or ROLLCALL_APP_NAME)",
                 "--service orders|--service: a service needs its port: add --service-port (or ROLLCALL_APP_PORT)",
                 "--service orders --service-port 0|--service-port: '0' is not a whole number from 1 to 65535",
-                "--service orders --service-port 80 --services-file x|--service and --services-file cannot be combined: put the service into the file",
+                "--services-file=|--services-file: is empty: name a file or a directory",
                 "--service orders --service-port 80 --check-rise 2|--check-rise: describes a check: add --check (or ROLLCALL_APP_CHECK)",
                 "--service orders --service-port 80 --service-meta x|--service-meta: 'x' is not of the form key=value",
                 "--service orders --service-port 80 --ttl 1500ms|--ttl: '1500ms' is not a whole number of seconds such as 10s",
@@ -211,7 +211,7 @@ class ServiceConfigTest {
                 "services: [{name: a, port: 1, checks: [{tcp: 'a:1', interval: 2}]}]|line 1, column 63: interval: '2' is not a time with a unit such as 500ms, 10s or 5m",
                 "services: [{name: a, port: 1, ttl: 1s}]|line 1, column 12: ttl of 1s is out of range: use whole seconds from 2s to 24h",
                 "services: [{name: a, port: 1, zone: []}]|line 1, column 37: zone needs a value",
-                "services: [{name: a, port: 1}, {name: a, port: 1}]|service a is given twice as this host:1: give each instance an id of its own",
+                "services: [{name: a, port: 1}, {name: a, port: 1}]|line 1, column 32: service a is given twice as this host:1, first in line 1, column 12: give each instance an id of its own",
             })
     void fileErrorsNameLineAndColumn(String yaml, String message) {
         String line = assertThrows(ConfigException.class, () -> file(yaml)).line();

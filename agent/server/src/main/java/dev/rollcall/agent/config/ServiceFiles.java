@@ -1,0 +1,99 @@
+package dev.rollcall.agent.config;
+
+import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.net.text.TextFile;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Reads the texts of {@code --services-file}, which names a file or a directory. */
+public final class ServiceFiles {
+    private static final Pattern READ = Pattern.compile("(?is).*\\.(yaml|yml|json)");
+
+    /** Hidden files, and what editors and package managers leave behind. */
+    private static final Pattern LEFTOVER =
+            Pattern.compile("(?is)[.#].*|.*~|.*\\.(bak|old|orig|save|swp|tmp|disabled|rpm\\w+|dpkg-\\w+|ucf-\\w+)");
+
+    /** Kubernetes updates a ConfigMap by replacing this link. It adds and removes the links of the files later. */
+    private static final String CONFIG_MAP_DATA = "..data";
+
+    private static final int MAX_ENTRIES = 1_000;
+    private static final int MAX_TOTAL_MIB = 4;
+    private static final int MAX_READS = 4;
+
+    private ServiceFiles() {}
+
+    /**
+     * Returns the text of each file, in the order of their names.
+     *
+     * @param warnings receives a warning for each file that may be meant to be read, but is not
+     */
+    public static SortedMap<Path, String> read(Path path, List<String> warnings) throws ConfigException {
+        try {
+            if (!Files.isDirectory(path)) {
+                return new TreeMap<>(Map.of(path, text(path)));
+            }
+            // Two equal results show that no update was in progress.
+            SortedMap<Path, String> texts = directory(path, warnings);
+            for (int i = 1; i < MAX_READS; i++) {
+                SortedMap<Path, String> again = directory(path, new ArrayList<>());
+                if (again.equals(texts)) {
+                    return texts;
+                }
+                texts = again;
+            }
+            throw new ConfigException(path + " changes while it is read: try again");
+        } catch (AccessDeniedException e) {
+            throw new ConfigException(path + " cannot be read: permission denied");
+        } catch (IOException | UncheckedIOException e) {
+            throw new ConfigException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static SortedMap<Path, String> directory(Path path, List<String> warnings) throws IOException {
+        Path directory = Files.isDirectory(path.resolve(CONFIG_MAP_DATA)) ? path.resolve(CONFIG_MAP_DATA) : path;
+        List<Path> entries;
+        try (Stream<Path> all = Files.list(directory)) {
+            entries = all.limit(MAX_ENTRIES + 1).sorted().toList();
+        }
+        if (entries.size() > MAX_ENTRIES) {
+            throw new IOException(path + " has more than " + MAX_ENTRIES + " files: put several services into each");
+        }
+        SortedMap<Path, String> texts = new TreeMap<>();
+        long size = 0;
+        for (Path file : entries) {
+            String name = String.valueOf(file.getFileName());
+            Path shown = path.resolve(name);
+            if (LEFTOVER.matcher(name).matches()) {
+                continue;
+            }
+            if (!READ.matcher(name).matches() || Files.isDirectory(file)) {
+                warnings.add(shown + " is ignored: only files that end with .yaml, .yml or .json are read");
+                continue;
+            }
+            if (!Files.isRegularFile(file)) {
+                throw new IOException(shown + " is a broken link, a pipe or a device: repair or remove it");
+            }
+            String text = text(file);
+            size += text.length();
+            if (size > MAX_TOTAL_MIB << 20) {
+                throw new IOException("the files in " + path + " are larger than " + MAX_TOTAL_MIB + " MiB together");
+            }
+            texts.put(shown, text);
+        }
+        return texts;
+    }
+
+    private static String text(Path file) throws IOException {
+        return TextFile.decode(file, TextFile.bytes(file, TextFile.MAX_MIB));
+    }
+}

@@ -1,0 +1,70 @@
+package dev.rollcall.agent.reload;
+
+import dev.rollcall.agent.access.Gate;
+import dev.rollcall.agent.access.Permit;
+import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.http.AllowedMethods;
+import dev.rollcall.agent.http.CrossOriginFilter;
+import dev.rollcall.agent.http.Problem;
+import dev.rollcall.agent.http.RequestFailures;
+import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.agent.http.consul.common.ConsulResponse;
+import io.vertx.core.Future;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.Router;
+import io.vertx.ext.web.RoutingContext;
+
+/** {@code /v1/agent/reload}: POST has the errors of our API, and PUT those of Consul's. */
+public final class ReloadRoutes {
+    private static final String PATH = "/v1/agent/reload";
+
+    /** Some clients send {@code {}} or {@code null} for no body. */
+    private static final String NO_BODY = "0*[0-4]";
+
+    private final Reloader reloader;
+    private final Gate gate;
+
+    public ReloadRoutes(Reloader reloader, Gate gate) {
+        this.reloader = reloader;
+        this.gate = gate;
+    }
+
+    public void mountOn(Router router) {
+        mount(router, HttpMethod.POST, Problem::send);
+        mount(router, HttpMethod.PUT, ConsulResponse::error);
+        router.route(PATH).handler(AllowedMethods.refuse("POST, PUT", Problem::send));
+    }
+
+    private void mount(Router router, HttpMethod method, RequestFailures.ErrorResponse errors) {
+        router.route(method, PATH)
+                .failureHandler(context -> RequestFailures.respond(context, 0, errors))
+                .handler(new CrossOriginFilter(errors))
+                .handler(gate::identifyWriter)
+                .handler(this::reload);
+    }
+
+    private void reload(RoutingContext context) {
+        String length = context.request().getHeader(HttpHeaders.CONTENT_LENGTH);
+        if (length != null && !length.matches(NO_BODY)) {
+            throw new RejectedException(400, "a reload takes no body: it reads the --services-file of the agent");
+        }
+        Permit permit = Permit.of(context);
+        permit.ownsAgent()
+                .compose(owner -> owner
+                        ? Future.fromCompletionStage(
+                                reloader.reload().toCompletionStage(),
+                                context.vertx().getOrCreateContext())
+                        : Future.failedFuture(permit.notOwnerOfAgent()))
+                .onSuccess(result -> ConsulResponse.json(
+                        context,
+                        new JsonObject()
+                                .put("added", result.services().added())
+                                .put("changed", result.services().changed())
+                                .put("removed", result.services().removed())
+                                .put("warnings", result.warnings())))
+                .onFailure(cause -> context.fail(
+                        cause instanceof ConfigException invalid ? new RejectedException(400, invalid.line()) : cause));
+    }
+}

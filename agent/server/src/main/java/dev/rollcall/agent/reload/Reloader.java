@@ -1,0 +1,104 @@
+package dev.rollcall.agent.reload;
+
+import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.config.ServiceSource;
+import dev.rollcall.agent.metrics.Metrics;
+import dev.rollcall.registry.local.Reconfiguration;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.ServiceDefinition;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads the configured services again and applies them, one reload at a time. Requests that arrive during a reload, or before
+ * {@link #start}, share the next one. Thread-safe.
+ */
+public final class Reloader {
+    private static final Logger log = LoggerFactory.getLogger(Reloader.class);
+
+    private final Vertx vertx;
+    private final ServiceSource source;
+    private volatile boolean failed;
+    private @Nullable Function<List<ServiceDefinition>, Future<Reconfiguration>> registry;
+    private @Nullable Promise<Result> next;
+    private boolean running;
+
+    /** What a reload has changed, and the warnings about the files. */
+    public record Result(Reconfiguration services, List<String> warnings) {}
+
+    public Reloader(Vertx vertx, ServiceSource source, Metrics metrics) {
+        this.vertx = vertx;
+        this.source = source;
+        metrics.gauge(
+                "rollcall_reload_failed",
+                "1 if the last reload of the services files has failed.",
+                () -> failed ? 1 : 0);
+    }
+
+    /** @param apply replaces the configured services, or fails and changes nothing */
+    public synchronized void start(Function<List<ServiceDefinition>, Future<Reconfiguration>> apply) {
+        registry = apply;
+        runNext();
+    }
+
+    /** Completes on any thread. Fails with a {@link ConfigException} if the files are invalid. */
+    public synchronized Future<Result> reload() {
+        Promise<Result> shared = next == null ? Promise.promise() : next;
+        next = shared;
+        runNext();
+        return shared.future();
+    }
+
+    private synchronized void runNext() {
+        Promise<Result> promise = next;
+        Function<List<ServiceDefinition>, Future<Reconfiguration>> apply = registry;
+        if (running || promise == null || apply == null) {
+            return;
+        }
+        running = true;
+        next = null;
+        List<String> warnings = new ArrayList<>();
+        vertx.executeBlocking(() -> source.reload(warnings), false)
+                .compose(apply)
+                .map(services -> new Result(
+                        services,
+                        warnings.stream().map(Reloader::withoutPasswords).toList()))
+                .recover(cause -> Future.failedFuture(
+                        cause instanceof ConfigException || cause instanceof InvalidServiceException
+                                ? new ConfigException(withoutPasswords(cause.getMessage() + "; nothing was changed"))
+                                : cause))
+                .andThen(this::report)
+                .onComplete(result -> {
+                    promise.handle(result);
+                    finish();
+                });
+    }
+
+    private synchronized void finish() {
+        running = false;
+        runNext();
+    }
+
+    private void report(@Nullable Result result, @Nullable Throwable failure) {
+        failed = result == null;
+        if (result == null) {
+            log.error("reload failed: {}", failure == null ? "" : failure.getMessage());
+            return;
+        }
+        result.warnings().forEach(warning -> log.warn("reload: {}", warning));
+        Reconfiguration services = result.services();
+        log.info(
+                "reloaded: added {}, changed {}, removed {}", services.added(), services.changed(), services.removed());
+    }
+
+    private static String withoutPasswords(String message) {
+        return message.replaceAll("://[^/@\\s]+@", "://(hidden)@");
+    }
+}
