@@ -14,6 +14,10 @@
       <outputDirectory>conf</outputDirectory>
     </file>
     <file>
+      <source>conf/services.example.yaml</source>
+      <outputDirectory>conf</outputDirectory>
+    </file>
+    <file>
       <source>systemd/rollcall.service</source>
       <outputDirectory>conf</outputDirectory>
     </file>
@@ -31,6 +35,11 @@
     <fileSet>
       <directory>${project.build.directory}/licenses</directory>
       <outputDirectory>licenses</outputDirectory>
+      <fileMode>0644</fileMode>
+    </fileSet>
+    <fileSet>
+      <directory>${share.directory}</directory>
+      <outputDirectory>share</outputDirectory>
       <fileMode>0644</fileMode>
     </fileSet>
     <fileSet>

@@ -13,6 +13,7 @@
   <properties>
     <installation>${project.basedir}/../agent/target</installation>
     <root.directory>${project.build.directory}/root</root.directory>
+    <share.directory>${project.build.directory}/share</share.directory>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
@@ -144,6 +145,20 @@
                   </mapper>
                 </data>
                 <data>
+                  <type>directory</type>
+                  <src>${share.directory}</src>
+                  <mapper>
+                    <type>perm</type>
+                    <prefix>/usr/share</prefix>
+                    <filemode>644</filemode>
+                  </mapper>
+                </data>
+                <data>
+                  <type>file</type>
+                  <src>${project.basedir}/conf/services.example.yaml</src>
+                  <dst>/usr/share/doc/rollcall/examples/services.example.yaml</dst>
+                </data>
+                <data>
                   <type>file</type>
                   <src>${project.basedir}/../LICENSE</src>
                   <dst>/usr/share/doc/rollcall/copyright</dst>
@@ -174,6 +189,21 @@
                 <argument>licenses/Collect.java</argument>
                 <argument>${installation}/lib</argument>
                 <argument>${project.build.directory}/licenses</argument>
+              </arguments>
+            </configuration>
+          </execution>
+          <execution>
+            <id>share</id>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <phase>prepare-package</phase>
+            <configuration>
+              <executable>${project.basedir}/share</executable>
+              <arguments>
+                <argument>${java.home}</argument>
+                <argument>${installation}</argument>
+                <argument>${share.directory}</argument>
               </arguments>
             </configuration>
           </execution>
@@ -259,6 +289,12 @@
               <port>2379</port>
               <port>2380</port>
             </ports>
+            <labels>
+              <org.opencontainers.image.title>Rollcall</org.opencontainers.image.title>
+              <org.opencontainers.image.description>Service discovery with an etcd-compatible store</org.opencontainers.image.description>
+              <org.opencontainers.image.version>${project.version}</org.opencontainers.image.version>
+              <org.opencontainers.image.licenses>Apache-2.0</org.opencontainers.image.licenses>
+            </labels>
             <environment>
               <JAVA_HOME>/opt/java</JAVA_HOME>
               <PATH>/opt/rollcall/bin:/opt/java/bin:/bin</PATH>
