@@ -1,5 +1,7 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.base.CommandHelp;
+import dev.rollcall.agent.base.CommandRunner;
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.config.AgentConfig;
@@ -13,12 +15,11 @@ import dev.rollcall.net.text.PlainText;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.ServiceLoader;
 import java.util.function.ToIntFunction;
-import java.util.spi.ToolProvider;
 import org.slf4j.LoggerFactory;
 
 /** Entry point of the jar. Starting an agent loads no classes that only commands need, to keep the start fast. */
@@ -36,6 +37,8 @@ public final class Main {
 
     /** Clients could otherwise make a server repeat the expensive part of the handshake on one connection of TLS 1.2. */
     private static final String NO_RENEGOTIATION = "jdk.tls.rejectClientInitiatedRenegotiation";
+
+    private static final List<String> HELP = List.of("-h", "-help", "--help");
 
     private final Map<String, String> environment;
     private final PrintStream out;
@@ -98,13 +101,16 @@ public final class Main {
         if (first.equals("agent")) {
             return agent(args.subList(1, args.size()));
         }
+        if (HELP.contains(first) && args.size() == 1) {
+            return help();
+        }
         if (first.startsWith("-")) {
             return agent(args);
         }
         if (first.equals("help")) {
-            return args.size() == 1 ? help() : commands(List.of(args.get(1), "--help"));
+            return help(args.subList(1, args.size()));
         }
-        if (first.equals("version")) {
+        if (first.equals("version") && !args.contains("--help")) {
             return version();
         }
         return commands(args);
@@ -114,7 +120,7 @@ public final class Main {
         for (String arg : args) {
             switch (arg) {
                 case "-h", "-help", "--help" -> {
-                    return help();
+                    return agentHelp();
                 }
                 case "-version", "--version" -> {
                     return version();
@@ -144,24 +150,47 @@ public final class Main {
     }
 
     private int commands(List<String> args) {
-        try {
-            if (SnapshotFiles.handles(args)) {
-                return SnapshotFiles.run(args, out, err);
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+        if (SnapshotFiles.handles(args)) {
+            return snapshotFiles(args, out);
+        }
+        CommandRunner runner =
+                ServiceLoader.load(CommandRunner.class).findFirst().orElse(null);
+        if (runner == null && args.get(0).equals("help")) {
+            return agentHelp();
+        }
+        if (runner == null) {
+            err.println("rollcall: this copy runs agents only: rollcall-cli.jar is not in its lib directory");
+            return 1;
         }
         // Errors of a connection are part of the command's own message.
         Logging.configure(List.of("stderr"), LogFormat.TEXT, LogLevel.ERROR);
-        for (ServiceLoader.Provider<ToolProvider> tool : (Iterable<ServiceLoader.Provider<ToolProvider>>)
-                ServiceLoader.load(ToolProvider.class).stream()::iterator) {
-            // The JDK has tools of its own, which are slow to create.
-            if (tool.type().getPackageName().startsWith(Main.class.getPackageName())) {
-                return tool.get().run(out, err, args.toArray(String[]::new));
-            }
+        return runner.run(args, ownCommands(), out, err);
+    }
+
+    private int snapshotFiles(List<String> args, Appendable output) {
+        try {
+            return SnapshotFiles.run(args, output, err);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
-        err.println("rollcall: this copy runs agents only: rollcall-cli.jar is not in its lib directory");
-        return 1;
+    }
+
+    /** Describes the commands that this class runs. */
+    private List<CommandHelp> ownCommands() {
+        List<CommandHelp> commands = new ArrayList<>();
+        commands.add(FlagHelp.command());
+        commands.add(new CommandHelp(
+                "help",
+                "[--all | COMMAND]",
+                List.of("Lists the commands, or shows the help of one."),
+                List.of(new CommandHelp.Option(List.of("--all"), "", "says what each command does", false))));
+        commands.add(new CommandHelp("version", "", List.of("Prints the version."), List.of()));
+        for (String name : List.of("status", "restore")) {
+            StringBuilder text = new StringBuilder();
+            snapshotFiles(List.of("snapshot", name, "--help"), text);
+            commands.add(CommandHelp.parse("snapshot " + name, text.toString()));
+        }
+        return commands;
     }
 
     private int version() {
@@ -172,45 +201,23 @@ public final class Main {
     }
 
     private int help() {
-        out.print("""
-                Rollcall: a service-discovery agent with the etcd v3 API.
+        return commands(List.of("help"));
+    }
 
-                Usage:
-                  rollcall [agent] [flags]    runs an agent
-                  rollcall demo               runs a small example cluster, in a checkout
-                  rollcall COMMAND [options]  queries or controls a running agent
-
-                Commands:
-                """);
-        for (String line : Arrays.asList(
-                "services          lists the services",
-                "instances NAME    lists the instances of a service",
-                "drain [NAME]      drains the services of an agent",
-                "members           shows the state of the cluster members",
-                "member            changes the cluster: add, remove, update, promote, list",
-                "move-leader NAME  transfers leadership to a member",
-                "status            shows the status of each endpoint",
-                "doctor            finds out what is wrong with the cluster, and says what to do",
-                "auth              enables authentication, and creates the users of services",
-                "token             creates, lists and revokes long-lived tokens",
-                "support-bundle    collects state, metrics, threads and logs of all agents into a file",
-                "snapshot          backs up and restores the store: save, status, restore",
-                "certs             creates certificates for a cluster: init",
-                "kv                reads and writes keys: get, put, del, watch",
-                "bench             measures the performance of a server")) {
-            out.println("  " + line);
+    private int help(List<String> topic) {
+        if (topic.isEmpty() || topic.get(0).equals("help") || HELP.contains(topic.get(0))) {
+            return help();
         }
-        out.print("""
+        if (topic.equals(List.of("--all"))) {
+            return commands(List.of("help", "--all"));
+        }
+        List<String> args = new ArrayList<>(topic);
+        args.add("--help");
+        return run(args);
+    }
 
-                Examples:
-                  rollcall --name n1 --data-dir /var/lib/rollcall
-                  rollcall --join n1:2379 --service orders --service-port 8080
-                  rollcall instances orders
-
-                Flags override the variables ROLLCALL_<NAME>, which override ETCD_<NAME> for flags that etcd has.
-                """);
+    private int agentHelp() {
         out.print(FlagHelp.text());
-        out.println("\n  See rollcall COMMAND --help for the options of a command.");
         return 0;
     }
 }

@@ -235,7 +235,7 @@ class CommandsTest {
                 o-2  h:2      critical  -     1       -
                 o-3  h:3      passing   -     1       -
                 o-1: check https://h/ is starting: not\\u001b trusted
-                o-2: agent a2 runs the checks: query that agent with --endpoints for the reason
+                o-2: agent a2 runs the checks: see rollcall checks orders o-2
                 o-3: check tcp cannot be run by the agent: Too many open files
                 """, stdout());
         assertEquals(0, query("instances", "orders", "-w", "json"));
@@ -391,7 +391,7 @@ class CommandsTest {
         assertEquals(0, query("instances", "orders"));
         assertTrue(stdout().endsWith("\no-1: check db is critical: connection refused\n"), this::stdout);
         assertEquals(0, query("services"));
-        assertEquals("rollcall: orders has 1 failing instance: see rollcall instances orders\n", stderr());
+        assertEquals("rollcall: orders has 1 critical instance: see rollcall instances orders\n", stderr());
     }
 
     @Test
@@ -446,6 +446,12 @@ class CommandsTest {
             delimiter = '|',
             value = {
                 "frobnicate|unknown command 'frobnicate', see rollcall --help",
+                "servcies --help|unknown command 'servcies': did you mean services?",
+                "dereg db|unknown command 'dereg': did you mean deregister?",
+                "agnet --name x|unknown command 'agnet': did you mean agent?",
+                "ls|unknown command 'ls', see rollcall --help",
+                "snapshot restor|Unmatched argument at index 1: 'restor': did you mean restore?",
+                "drain --wiat|Unknown option: '--wiat': did you mean --wait?",
                 "instances|Missing required parameter: 'SERVICE', see rollcall instances --help",
                 "kv|Missing required subcommand, see rollcall kv --help",
                 "kv put k v --lease xyz|--lease: 'xyz' is not a lease id in hexadecimal, see rollcall kv put --help",
@@ -469,6 +475,13 @@ class CommandsTest {
         "instances",
         "history",
         "drain",
+        "register",
+        "deregister",
+        "set",
+        "checks",
+        "agents",
+        "consumers",
+        "man",
         "members",
         "status",
         "doctor",

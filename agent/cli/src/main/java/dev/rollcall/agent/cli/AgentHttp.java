@@ -33,9 +33,17 @@ final class AgentHttp {
     /** In place of the name of a field: the response is an array. */
     static final String ARRAY = "";
 
+    /** In place of the name of a field: the response is any object. */
+    static final String OBJECT = "{}";
+
+    /** For requests that wait for the store and for the agent that owns an instance. */
+    static final Duration OWNER_TIMEOUT = Duration.ofSeconds(30);
+
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(8);
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
+    /** An event stream has a heartbeat every 15 s. */
+    private static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(35);
 
     private final List<Endpoint> endpoints;
     private final @Nullable String token;
@@ -59,13 +67,18 @@ final class AgentHttp {
 
         /** Warns if the list is old or incomplete, on standard error so that the output can still be parsed. */
         void warnIfUnreliable(JsonObject list, PrintWriter err) {
+            warnings(list).forEach(warning -> err.println("rollcall: " + warning));
+        }
+
+        List<String> warnings(JsonObject list) {
+            List<String> warnings = new ArrayList<>();
             if (ageSeconds >= WARNING_AGE_SECONDS) {
-                err.println(
-                        "rollcall: this list is " + ageSeconds + " s old: the agent has lost contact with the quorum");
+                warnings.add("this list is " + ageSeconds + " s old: the agent has lost contact with the quorum");
             }
             if (Boolean.TRUE.equals(list.getValue("incomplete"))) {
-                err.println("rollcall: this list is incomplete: the agent lacks the memory for all instances");
+                warnings.add("this list is incomplete: the agent lacks the memory for all instances");
             }
+            return warnings;
         }
     }
 
@@ -74,21 +87,55 @@ final class AgentHttp {
         return lookup(path, field).body();
     }
 
+    String get(String path, String field, Duration timeout) {
+        return request("GET", path, null, field, timeout).body();
+    }
+
     /**
      * Returns the response of the first reachable agent and its age.
      *
      * @param field distinguishes the response of an agent from that of another program; {@link #ARRAY} for an array
      */
     Lookup lookup(String path, String field) {
-        return request(path, null, field, READ_TIMEOUT);
+        return request("GET", path, null, field, READ_TIMEOUT);
     }
 
     /** Sends a request to the first agent that accepts a connection. */
     String post(String path, String body, String field, Duration timeout) {
-        return request(path, body, field, timeout).body();
+        return request("POST", path, body, field, timeout).body();
     }
 
-    private Lookup request(String path, @Nullable String content, String field, Duration timeout) {
+    /** @param field null if the response need not have a body */
+    String delete(String path, @Nullable String field) {
+        return request("DELETE", path, "", field, OWNER_TIMEOUT).body();
+    }
+
+    String put(String path, String body, Duration timeout) {
+        return request("PUT", path, body, null, timeout).body();
+    }
+
+    /** Opens an event stream of one agent. Reads fail when its heartbeats stop. */
+    InputStream events(Endpoint endpoint, String path) {
+        try {
+            HttpURLConnection connection = open(endpoint, path, SILENCE_TIMEOUT);
+            connection.setRequestProperty("Accept", "text/event-stream");
+            int status = connection.getResponseCode();
+            if (!succeeded(status)) {
+                throw new CommandException(
+                        endpoint + " returned " + status + ": " + detail(body(connection, status)), status);
+            }
+            if (!String.valueOf(connection.getContentType()).startsWith("text/event-stream")) {
+                connection.disconnect();
+                throw new CommandException(endpoint + " sends no events, so it is no agent: set --endpoints");
+            }
+            return connection.getInputStream();
+        } catch (IOException e) {
+            throw new CommandException("no agent responds at " + endpoint + " (" + reason(e) + ")");
+        }
+    }
+
+    private Lookup request(
+            String method, String path, @Nullable String content, @Nullable String field, Duration timeout) {
         List<String> silent = new ArrayList<>();
         List<String> problems = new ArrayList<>();
         for (Endpoint endpoint : endpoints) {
@@ -96,14 +143,14 @@ final class AgentHttp {
             try {
                 HttpURLConnection connection = open(endpoint, path, timeout);
                 if (content != null) {
-                    try (OutputStream out = startPost(connection, content)) {
+                    try (OutputStream out = startBody(connection, method, content)) {
                         connected = true;
                         out.write(content.getBytes(StandardCharsets.UTF_8));
                     }
                 }
                 int status = connection.getResponseCode();
                 String body = body(connection, status);
-                if (succeeded(status) && hasField(body, field)) {
+                if (succeeded(status) && (field == null || hasField(body, field))) {
                     return new Lookup(body, connection.getHeaderFieldLong("Age", 0));
                 }
                 if (status == 401) {
@@ -114,7 +161,8 @@ final class AgentHttp {
                                             ? detail(body)
                                             : token != null
                                                     ? "the token is unknown, revoked or expired"
-                                                    : "authentication is enabled, and the agent's --anonymous-hosts does not cover this host: give --user, --token or --cert"));
+                                                    : "authentication is enabled, and the agent's --anonymous-hosts does not cover this host: give --user, --token or --cert"),
+                            status);
                 }
                 // A proxy in front of an agent responds with 502 to 504.
                 String problem = status >= 502 && status <= 504 ? null : Diagnosis.whyNoAgent(api(), endpoint, false);
@@ -122,7 +170,7 @@ final class AgentHttp {
                     problem = endpoint + " serves only metrics and probes: name the client port with --endpoints";
                 }
                 if (problem == null) {
-                    throw new CommandException(endpoint + " returned " + status + ": " + detail(body));
+                    throw new CommandException(endpoint + " returned " + status + ": " + detail(body), status);
                 }
                 problems.add(problem);
             } catch (IOException e) {
@@ -148,7 +196,7 @@ final class AgentHttp {
             Object json = Json.decodeValue(body);
             return field.equals(ARRAY)
                     ? json instanceof JsonArray
-                    : json instanceof JsonObject object && object.containsKey(field);
+                    : json instanceof JsonObject object && (field.equals(OBJECT) || object.containsKey(field));
         } catch (DecodeException notJson) {
             return false;
         }
@@ -177,8 +225,9 @@ final class AgentHttp {
         };
     }
 
-    private static OutputStream startPost(HttpURLConnection connection, String content) throws IOException {
-        connection.setRequestMethod("POST");
+    private static OutputStream startBody(HttpURLConnection connection, String method, String content)
+            throws IOException {
+        connection.setRequestMethod(method);
         connection.setDoOutput(true);
         connection.setRequestProperty("Content-Type", "application/json");
         // Without a fixed length the JDK buffers the body and resends the request after a broken connection.

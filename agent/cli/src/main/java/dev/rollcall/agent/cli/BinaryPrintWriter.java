@@ -37,6 +37,10 @@ final class BinaryPrintWriter extends PrintWriter {
         }
     }
 
+    boolean writesToTerminal() {
+        return terminal;
+    }
+
     /** Prints a text with escapes for its control characters, except for line breaks and tabs. JSON keeps its meaning. */
     @Override
     public void println(String text) {

@@ -13,9 +13,16 @@ public final class CommandException extends RuntimeException {
 
     private static final String PROGRAM_PREFIX = "rollcall: ";
 
+    private final int httpStatus;
+
     /** Removes the program name, since messages of the client library already begin with it. */
     public CommandException(String line) {
+        this(line, 0);
+    }
+
+    CommandException(String line, int httpStatus) {
         super(line.startsWith(PROGRAM_PREFIX) ? line.substring(PROGRAM_PREFIX.length()) : line, null, false, false);
+        this.httpStatus = httpStatus;
     }
 
     /**
@@ -44,6 +51,11 @@ public final class CommandException extends RuntimeException {
         }
         String reason = cause instanceof FileSystemException failed ? failed.getReason() : cause.getMessage();
         return reason == null ? cause.getClass().getSimpleName() : reason;
+    }
+
+    /** Status with which an agent has refused the request; 0 for any other failure. */
+    int httpStatus() {
+        return httpStatus;
     }
 
     /** The message; never null. */

@@ -1,5 +1,11 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.agent.base.CommandHelp;
+import dev.rollcall.agent.base.CommandRunner;
+import dev.rollcall.agent.cli.help.CommandTree;
+import dev.rollcall.agent.cli.help.CompletionCommand;
+import dev.rollcall.agent.cli.help.Overview;
+import dev.rollcall.agent.cli.help.Suggestions;
 import dev.rollcall.net.text.PlainText;
 import dev.rollcall.net.text.TextFile;
 import java.io.PrintStream;
@@ -9,7 +15,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.ServiceLoader;
 import java.util.Set;
-import java.util.spi.ToolProvider;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -23,12 +28,22 @@ import picocli.CommandLine.Model.OptionSpec;
  */
 @Command(
         name = "rollcall",
-        description = "Queries and controls a running agent.",
+        description = {
+            "Service discovery with the etcd v3 API.",
+            "Runs an agent, or queries and controls one. The exit code is 2 for invalid arguments and 1 for other errors."
+        },
+        customSynopsis = "rollcall COMMAND [OPTIONS]",
         subcommands = {
             ServicesCommand.class,
             InstancesCommand.class,
             HistoryCommand.class,
+            ChecksCommand.class,
+            AgentsCommand.Consumers.class,
+            RegisterCommand.class,
+            DeregisterCommand.class,
             DrainCommand.class,
+            SetCommand.class,
+            AgentsCommand.class,
             MembersCommand.class,
             MemberCommand.class,
             MoveLeaderCommand.class,
@@ -39,9 +54,11 @@ import picocli.CommandLine.Model.OptionSpec;
             CertsCommand.class,
             AuthCommand.class,
             TokenCommand.class,
-            KvCommand.class
+            KvCommand.class,
+            CompletionCommand.class,
+            ManCommand.class
         })
-public final class Commands implements ToolProvider {
+public final class Commands implements CommandRunner {
     static final String DEFAULT_ENDPOINT = "http://127.0.0.1:2379";
     /** Exit code for an error of the command line. */
     private static final int USAGE = 2;
@@ -58,44 +75,57 @@ public final class Commands implements ToolProvider {
             "--password",
             "--token");
 
-    private static final String BENCH = "bench";
+    /** Commands that only some installations have, and how to get them. */
+    private static final Map<String, String> OPTIONAL = Map.of(
+            "bench", "copy rollcall-bench.jar of this version into bench/ next to rollcall.jar",
+            "demo", "run ./rollcall demo in a checkout of the sources",
+            "archive", "it is a command of the launcher script");
+
+    /** Commands that describe the others. */
+    private static final Set<String> DESCRIBING = Set.of("completion", "man");
 
     /** Used by {@link java.util.ServiceLoader}: this is how the program finds its commands. */
     public Commands() {}
 
     @Override
-    public String name() {
-        return "rollcall";
-    }
-
-    @Override
-    public int run(PrintStream out, PrintStream err, String... args) {
-        return run(
-                List.of(args), System.getenv(), new BinaryPrintWriter(out, false, BinaryPrintWriter.isTerminal()), err);
-    }
-
-    @Override
-    public int run(PrintWriter out, PrintWriter err, String... args) {
-        throw new UnsupportedOperationException("values that are not text need a byte stream");
+    public int run(List<String> args, List<CommandHelp> others, PrintStream out, PrintStream err) {
+        PrintWriter lines = new BinaryPrintWriter(out, false, BinaryPrintWriter.isTerminal());
+        return run(args, others, System.getenv(), lines, err);
     }
 
     /** Runs a command and returns the exit code. */
     public static int run(List<String> args, Map<String, String> environment, PrintStream out, PrintStream err) {
-        return run(args, environment, new BinaryPrintWriter(out, false, false), err);
+        return run(args, List.of(), environment, new BinaryPrintWriter(out, false, false), err);
     }
 
-    private static int run(List<String> args, Map<String, String> environment, PrintWriter lines, PrintStream err) {
+    private static int run(
+            List<String> args,
+            List<CommandHelp> others,
+            Map<String, String> environment,
+            PrintWriter lines,
+            PrintStream err) {
         PrintWriter errors = new BinaryPrintWriter(err, true, false);
         Map<String, String> variables = TextFile.variables(environment);
         CommandLine commands = new CommandLine(new Commands());
         ServiceLoader.load(ExternalCommand.class).forEach(commands::addSubcommand);
-        if (args.get(0).equals(BENCH) && !commands.getSubcommands().containsKey(BENCH)) {
-            errors.println(
-                    "rollcall: bench is not installed: copy rollcall-bench.jar of this version into bench/ next to"
-                            + " rollcall.jar");
-            return 1;
-        }
         addHelpOption(commands);
+        String first = args.get(0);
+        // Other commands start faster without the flags of an agent in the model.
+        boolean complete = !commands.getSubcommands().containsKey(first) || DESCRIBING.contains(first);
+        if (complete) {
+            CommandTree.addOthers(commands, others);
+        }
+        if (first.equals("help")) {
+            lines.print(
+                    args.contains("--all")
+                            ? Overview.all(commands.getCommandSpec())
+                            : Overview.text(commands.getCommandSpec()));
+            return written(0, lines, errors);
+        }
+        if (!commands.getSubcommands().containsKey(first)) {
+            errors.println("rollcall: " + PlainText.escape(unknown(commands, first)));
+            return OPTIONAL.containsKey(first) ? 1 : USAGE;
+        }
         int exit = commands.setOut(lines)
                 .setErr(errors)
                 .setCaseInsensitiveEnumValuesAllowed(true)
@@ -110,11 +140,10 @@ public final class Commands implements ToolProvider {
                 .setUsageHelpAutoWidth(true)
                 .setDefaultValueProvider(arg -> defaultValue(arg, variables))
                 .setParameterExceptionHandler((wrong, given) -> {
-                    boolean command = wrong instanceof CommandLine.UnmatchedArgumentException
-                            && wrong.getCommandLine() == commands;
-                    String what = command ? "unknown command '" + given[0] + "'" : firstLine(wrong.getMessage());
-                    errors.println("rollcall: " + what + ", see "
-                            + wrong.getCommandLine().getCommandSpec().qualifiedName() + " --help");
+                    if (!complete) {
+                        CommandTree.addOthers(commands, others);
+                    }
+                    errors.println("rollcall: " + PlainText.escape(explain(wrong)));
                     return USAGE;
                 })
                 .setExecutionExceptionHandler((failure, command, result) -> {
@@ -123,6 +152,10 @@ public final class Commands implements ToolProvider {
                     return 1;
                 })
                 .execute(args.toArray(String[]::new));
+        return written(exit, lines, errors);
+    }
+
+    private static int written(int exit, PrintWriter lines, PrintWriter errors) {
         if (lines.checkError() && exit == 0) {
             errors.println("rollcall: " + CommandException.NO_OUTPUT);
             return 1;
@@ -130,13 +163,28 @@ public final class Commands implements ToolProvider {
         return exit;
     }
 
+    private static String unknown(CommandLine commands, String name) {
+        if (OPTIONAL.containsKey(name)) {
+            return name + " is not installed: " + OPTIONAL.get(name);
+        }
+        return "unknown command '" + name + "'" + advice(commands, name);
+    }
+
+    private static String explain(CommandLine.ParameterException wrong) {
+        List<String> unmatched = wrong.getCommandLine().getUnmatchedArguments();
+        return firstLine(wrong.getMessage())
+                + advice(wrong.getCommandLine(), unmatched.isEmpty() ? "" : unmatched.get(0));
+    }
+
+    private static String advice(CommandLine command, String unknown) {
+        CommandSpec spec = command.getCommandSpec();
+        String meant = unknown.isEmpty() ? null : Suggestions.of(spec, unknown);
+        return meant == null ? ", see " + spec.qualifiedName() + " --help" : ": did you mean " + meant + "?";
+    }
+
     /** Adds {@code --help} to a command and its subcommands. */
     private static void addHelpOption(CommandLine command) {
-        command.getCommandSpec()
-                .addOption(OptionSpec.builder("-h", "--help")
-                        .usageHelp(true)
-                        .description("shows this help")
-                        .build());
+        command.getCommandSpec().addOption(CommandTree.helpOption());
         command.getSubcommands().values().forEach(Commands::addHelpOption);
     }
 

@@ -4,16 +4,9 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.time.DateTimeException;
 import java.time.Instant;
-import java.time.LocalDateTime;
-import java.time.LocalTime;
-import java.time.ZoneId;
-import java.time.ZonedDateTime;
-import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -33,8 +26,6 @@ import picocli.CommandLine.Parameters;
 final class HistoryCommand extends RemoteCommand {
     /** Maximum number of events in one response. */
     private static final int PAGE = 1_000;
-
-    private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss", Locale.ROOT);
 
     @Parameters(arity = "0..1", paramLabel = "SERVICE", description = "only this service (default: all services)")
     private String service = "";
@@ -108,22 +99,8 @@ final class HistoryCommand extends RemoteCommand {
 
     /** Converts a local time, which only this host can interpret. The agent parses all other times. */
     private static String absolute(String text) {
-        ZonedDateTime now = ZonedDateTime.now(ZoneId.systemDefault());
-        try {
-            ZonedDateTime today = now.with(LocalTime.parse(text));
-            return milliseconds(today.isAfter(now) ? today.minusDays(1) : today);
-        } catch (DateTimeException notATime) {
-            // Perhaps it has a date.
-        }
-        try {
-            return milliseconds(LocalDateTime.parse(text.replace(' ', 'T')).atZone(now.getZone()));
-        } catch (DateTimeException notLocal) {
-            return text;
-        }
-    }
-
-    private static String milliseconds(ZonedDateTime time) {
-        return Long.toString(time.toInstant().toEpochMilli());
+        Instant local = Times.past(text);
+        return local == null ? text : Long.toString(local.toEpochMilli());
     }
 
     private void print(List<JsonObject> events) {
@@ -138,7 +115,7 @@ final class HistoryCommand extends RemoteCommand {
         Table table = new Table(headings.toArray(String[]::new));
         for (JsonObject event : events) {
             List<@Nullable Object> cells = new ArrayList<>();
-            cells.add((Boolean.TRUE.equals(event.getValue("late")) ? "~" : "") + local(event.getString("time")));
+            cells.add((Boolean.TRUE.equals(event.getValue("late")) ? "~" : "") + Times.local(event.getString("time")));
             if (service.isEmpty()) {
                 cells.add(event.getString("service"));
             }
@@ -160,15 +137,7 @@ final class HistoryCommand extends RemoteCommand {
         if (count == null) {
             return reason;
         }
-        return "last of " + count + " changes until " + local(event.getString("until"))
+        return "last of " + count + " changes until " + Times.local(event.getString("until"))
                 + (reason.isEmpty() ? "" : ": " + reason);
-    }
-
-    private static String local(@Nullable String time) {
-        try {
-            return time == null ? "" : TIME.format(Instant.parse(time).atZone(ZoneId.systemDefault()));
-        } catch (DateTimeException otherFormat) {
-            return time == null ? "" : time;
-        }
     }
 }

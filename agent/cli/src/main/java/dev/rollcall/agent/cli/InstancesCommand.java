@@ -1,18 +1,17 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.agent.cli.doctor.StatusReason;
-import dev.rollcall.net.Authority;
-import dev.rollcall.net.text.PlainText;
+import static dev.rollcall.agent.cli.JsonResponse.text;
+
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.Map;
+import java.util.TreeMap;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
@@ -24,11 +23,11 @@ import picocli.CommandLine.Parameters;
         description = {
             "Lists the instances of a service, or of all services that match a filter, in any status. Exit code 1 if"
                     + " there are none.",
-            "Failing checks are listed with the reason. For their whole output, select their agent with --endpoints."
+            "Overrides and checks that do not pass follow the table. rollcall checks shows the whole output."
         },
         footer = {
             "",
-            "Example: rollcall instances orders",
+            "Example: rollcall instances orders --watch",
             "         rollcall instances --filter 'zone == \"eu-1\" and meta.version != \"7\"'"
         })
 final class InstancesCommand extends RemoteCommand {
@@ -38,32 +37,75 @@ final class InstancesCommand extends RemoteCommand {
     @Mixin
     private FilterOption filter = new FilterOption();
 
+    @Option(
+            names = "--watch",
+            description = "keeps the table up to date until interrupted; as JSON, prints one line for each change")
+    private boolean watch;
+
+    /** The response of the agent, with the results of its own checks. */
+    private record Listing(JsonObject body, List<JsonObject> instances, List<String> warnings) {}
+
     @Override
     public Integer call() {
         if (service.isEmpty() && !filter.isGiven()) {
             throw usage("Missing required parameter: 'SERVICE'");
         }
+        if (watch) {
+            new LiveView(out(), err(), json()).follow(this::frame);
+            return 0;
+        }
+        Listing listing = read();
+        listing.warnings().forEach(warning -> err().println("rollcall: " + warning));
+        if (json() || !listing.instances().isEmpty()) {
+            out().println(format(listing));
+        }
+        if (listing.instances().isEmpty()) {
+            throw new CommandException(none());
+        }
+        return 0;
+    }
+
+    private Listing read() {
         AgentHttp http = agentHttp();
         String path = service.isEmpty()
                 ? "/v1/instances"
                 : "/v1/services/" + URLEncoder.encode(service, StandardCharsets.UTF_8) + "?all=true";
         AgentHttp.Lookup lookup = http.lookup(filter.addTo(path), "instances");
         JsonObject body = new JsonObject(lookup.body());
-        lookup.warnIfUnreliable(body, err());
         List<JsonObject> instances = JsonResponse.list(body, "instances");
         if (!instances.isEmpty()) {
             addChecks(instances, http);
         }
+        return new Listing(body, instances, lookup.warnings(body));
+    }
+
+    private String format(Listing listing) {
         if (json()) {
-            out().println(body.encode());
-        } else if (!instances.isEmpty()) {
-            print(instances);
+            return listing.body().encode();
         }
-        if (instances.isEmpty()) {
-            throw new CommandException("no instance" + (service.isEmpty() ? "" : " of '" + service + "'")
-                    + (filter.isGiven() ? " matches the filter" : " is registered"));
+        return listing.instances().isEmpty() ? none() : InstanceTable.of(service, listing.instances());
+    }
+
+    private String none() {
+        return "no instance" + (service.isEmpty() ? "" : " of '" + service + "'")
+                + (filter.isGiven() ? " matches the filter" : " is registered");
+    }
+
+    private LiveView.Frame frame() {
+        Listing listing;
+        try {
+            listing = read();
+        } catch (CommandException e) {
+            if (e.httpStatus() == 401) {
+                forgetToken();
+            }
+            throw e;
         }
-        return 0;
+        Map<String, Integer> statuses = new TreeMap<>();
+        listing.instances().forEach(instance -> statuses.merge(text(instance, "status"), 1, Integer::sum));
+        StringBuilder summary = new StringBuilder();
+        statuses.forEach((status, count) -> summary.append(count + " " + status + ", "));
+        return new LiveView.Frame(format(listing), summary + "Ctrl-C ends", String.join("; ", listing.warnings()));
     }
 
     /** Adds the check results to the instances that the queried agent registered. */
@@ -95,72 +137,6 @@ final class InstancesCommand extends RemoteCommand {
     private boolean sameRecord(JsonObject instance, JsonObject local) {
         return (service.isEmpty() ? text(instance, "service") : service).equals(text(local, "service"))
                 && text(instance, "id").equals(text(local, "id"))
-                && agentOf(instance).equals(agentOf(local));
-    }
-
-    private static String agentOf(JsonObject instance) {
-        return instance.getValue("agent") instanceof JsonObject agent ? text(agent, "id") : "";
-    }
-
-    private static String text(JsonObject object, String key) {
-        return object.getValue(key) instanceof String text ? text : "";
-    }
-
-    private void print(List<JsonObject> instances) {
-        Table table = service.isEmpty()
-                ? new Table("SERVICE", "ID", "ADDRESS", "STATUS", "ZONE", "WEIGHT", "TAGS")
-                : new Table("ID", "ADDRESS", "STATUS", "ZONE", "WEIGHT", "TAGS");
-        for (JsonObject instance : instances) {
-            String address = instance.getString("address", "");
-            int port = instance.getInteger("port", 0);
-            List<@Nullable Object> cells = new ArrayList<>();
-            if (service.isEmpty()) {
-                cells.add(instance.getString("service"));
-            }
-            cells.addAll(Arrays.asList(
-                    instance.getString("id"),
-                    port == 0 ? address : new Authority(address, port).toString(),
-                    instance.getString("status"),
-                    instance.getString("zone"),
-                    instance.getValue("weight"),
-                    JsonResponse.words(instance, "tags")));
-            table.row(cells.toArray());
-        }
-        table.print(out());
-        instances.forEach(this::printChecks);
-    }
-
-    /** Prints the checks that fail or cannot run, or the name of the agent that knows them. */
-    private void printChecks(JsonObject instance) {
-        String id = text(instance, "id");
-        List<JsonObject> checks = JsonResponse.list(instance, "checks");
-        if (checks.stream().noneMatch(check -> check.containsKey("target"))) {
-            String reason = StatusReason.of(instance);
-            String status = text(instance, "status");
-            if (!reason.isEmpty()) {
-                line(id + ": " + reason);
-            } else if (!agentOf(instance).isEmpty() && (status.equals("starting") || status.equals("critical"))) {
-                line(id + ": agent " + agentOf(instance)
-                        + " runs the checks: query that agent with --endpoints for the reason");
-            }
-            return;
-        }
-        for (JsonObject check : checks) {
-            String name = text(check, "name");
-            String target = text(check, "target");
-            String subject =
-                    id + ": check " + (name.isEmpty() || name.equals(target) ? target : name + " (" + target + ")");
-            String problem = text(check, "problem");
-            String output = text(check, "output").strip();
-            if (!problem.isEmpty()) {
-                line(subject + " cannot be run by the agent: " + problem);
-            } else if (!text(check, "status").equals("passing")) {
-                line(subject + " is " + text(check, "status") + (output.isEmpty() ? "" : ": " + output));
-            }
-        }
-    }
-
-    private void line(String text) {
-        out().println(PlainText.escape(text));
+                && InstanceTable.agentOf(instance).equals(InstanceTable.agentOf(local));
     }
 }

@@ -24,6 +24,11 @@ final class JsonResponse {
         return objects;
     }
 
+    /** A text field; empty if there is none. */
+    static String text(JsonObject response, String key) {
+        return response.getValue(key) instanceof String text ? text : "";
+    }
+
     /** Joins a list of strings with commas. */
     static String words(JsonObject response, String key) {
         List<String> words = new ArrayList<>();

@@ -43,6 +43,9 @@ public abstract class RemoteCommand implements Callable<Integer> {
             description = "output format: table or json (default: ${DEFAULT-VALUE})")
     private Format format = Format.table;
 
+    @Option(names = "--json", description = "the same as -w json")
+    private boolean json;
+
     @Mixin
     private TlsOptions tls = new TlsOptions();
 
@@ -76,6 +79,11 @@ public abstract class RemoteCommand implements Callable<Integer> {
     /** A JSON Web Token ends with each change of users or roles. */
     final void logInAgainIfEnded() {
         loggedIn &= token == null || token.chars().filter(c -> c == '.').count() != 2;
+    }
+
+    /** Makes the next request log in again, because an agent has refused the token. */
+    final void forgetToken() {
+        loggedIn = false;
     }
 
     private @Nullable String logIn(CredentialOptions.@Nullable Login user) {
@@ -129,7 +137,7 @@ public abstract class RemoteCommand implements Callable<Integer> {
     }
 
     protected final boolean json() {
-        return format == Format.json;
+        return json || format == Format.json;
     }
 
     protected final PrintWriter out() {

@@ -45,17 +45,17 @@ final class ServicesCommand extends RemoteCommand {
                 .filter(service -> service.getValue("suspects") != null)
                 .forEach(this::explain);
         out().flush();
-        services.forEach(this::warnIfFailing);
+        services.forEach(this::warnIfCritical);
         return 0;
     }
 
-    private void warnIfFailing(JsonObject service) {
+    private void warnIfCritical(JsonObject service) {
         if (service.getValue("statuses") instanceof JsonObject statuses
-                && statuses.getValue("critical") instanceof Integer failing
-                && failing > 0) {
+                && statuses.getValue("critical") instanceof Integer critical
+                && critical > 0) {
             String name = service.getString("name");
-            err().println("rollcall: " + name + " has " + failing + " failing "
-                    + (failing == 1 ? "instance" : "instances") + ": see rollcall instances " + name);
+            err().println("rollcall: " + name + " has " + critical + " critical "
+                    + (critical == 1 ? "instance" : "instances") + ": see rollcall instances " + name);
         }
     }
 

@@ -33,6 +33,11 @@ public final class Table {
     }
 
     public void print(PrintWriter out) {
+        lines().forEach(out::println);
+    }
+
+    List<String> lines() {
+        List<String> lines = new ArrayList<>();
         int[] widths = new int[rows.get(0).length];
         for (String[] row : rows) {
             for (int i = 0; i < row.length; i++) {
@@ -46,7 +51,8 @@ public final class Table {
                         .append(" ".repeat(widths[i] - row[i].length()))
                         .append(GAP);
             }
-            out.println(line.toString().stripTrailing());
+            lines.add(line.toString().stripTrailing());
         }
+        return lines;
     }
 }

@@ -79,7 +79,7 @@ final class JarCommands {
         Set<String> found = new TreeSet<>();
         addSubcommands("", run("help").output(), found);
         // The list of the command-line parser has commands that the general help omits.
-        addSubcommands("", run("unknown --help").output(), found);
+        addSubcommands("", run("help --all").output(), found);
         return found;
     }
 
@@ -106,7 +106,7 @@ final class JarCommands {
 
     /** The flags in the help, and those of etcd that the build recognises. They need not be accepted. */
     Set<String> flagNames() throws ReflectiveOperationException {
-        Set<String> names = new TreeSet<>(matches(OPTION, run("help").output()));
+        Set<String> names = new TreeSet<>(matches(OPTION, run("agent --help").output()));
         Class<?> table;
         try {
             table = loader.loadClass("dev.rollcall.agent.config.flags.EtcdFlags");

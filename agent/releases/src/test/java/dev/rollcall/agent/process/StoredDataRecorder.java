@@ -56,7 +56,7 @@ class StoredDataRecorder {
     void recordData(Release release, @TempDir Path directory) throws Exception {
         Path target = StoredData.directory(release);
         assumeFalse(Files.exists(target), target + " exists: delete it to record it again");
-        String help = AgentProcess.command(release.jar(), "--help").output();
+        String help = AgentProcess.command(release.jar(), "agent", "--help").output();
         boolean users = help.contains("--agent-user");
         boolean consul = help.contains("--datacenter");
         try (AgentProcess voter = AgentProcess.singleVoter(StoredData.MEMBER, directory)) {

@@ -88,6 +88,7 @@ class LauncherIT {
                 List.of("-h"),
                 List.of("agent", "--help"),
                 List.of("--join", "n1:2379", "--help"),
+                List.of("archive", "--help"),
                 List.of("version"),
                 List.of("help"))) {
             Path output = Files.createTempFile(home, "said", ".log");
@@ -96,6 +97,7 @@ class LauncherIT {
             assertEquals(0, process.exitValue());
             assertTrue(
                     Files.readString(output).startsWith("Rollcall: ")
+                            || Files.readString(output).startsWith("Usage: rollcall ")
                             || Files.readString(output).startsWith("rollcall "),
                     () -> words.toString());
             assertEquals(List.of(), archives(), () -> words.toString());

@@ -1,0 +1,14 @@
+package dev.rollcall.agent.base;
+
+import java.io.PrintStream;
+import java.util.List;
+
+/** Runs the commands of the program. Found by {@link java.util.ServiceLoader}, so that an agent loads none of them. */
+public interface CommandRunner {
+    /**
+     * Runs a command line and returns the exit code.
+     *
+     * @param others the commands that the caller runs itself, for help, completion and man pages
+     */
+    int run(List<String> args, List<CommandHelp> others, PrintStream out, PrintStream err);
+}

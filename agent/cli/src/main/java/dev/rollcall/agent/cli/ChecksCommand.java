@@ -1,0 +1,92 @@
+package dev.rollcall.agent.cli;
+
+import static dev.rollcall.agent.cli.JsonResponse.text;
+
+import dev.rollcall.net.text.PlainText;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "checks",
+        description = {
+            "Shows the current output of the health checks of instances at any agent.",
+            "It needs the permission to change the service. Exit code 1 if an output is not available."
+        },
+        footer = {"", "Example: rollcall checks orders orders-2"})
+final class ChecksCommand extends RemoteCommand {
+    /** Each instance costs writes to the store. */
+    private static final int MAX_INSTANCES = 20;
+
+    @Parameters(index = "0", paramLabel = "SERVICE", description = "name of the service, or SERVICE/ID")
+    private String service = "";
+
+    @Parameters(
+            index = "1",
+            arity = "0..1",
+            paramLabel = "ID",
+            description = "only this instance; needed if the service has more than " + MAX_INSTANCES)
+    private @Nullable String id;
+
+    @Override
+    public Integer call() {
+        InstanceName name = InstanceName.parse(this, service, id);
+        AgentHttp http = agentHttp();
+        JsonArray results = new JsonArray();
+        int exit = 0;
+        for (InstanceName instance : name.hasId() ? List.of(name) : instances(http, name)) {
+            JsonObject result =
+                    new JsonObject().put("service", instance.service()).put("id", instance.id());
+            try {
+                result.mergeIn(
+                        new JsonObject(http.get(instance.path() + "/checks", "checks", AgentHttp.OWNER_TIMEOUT)));
+                print(instance, JsonResponse.list(result, "checks"));
+            } catch (CommandException e) {
+                // A refused caller would be refused for the other instances too.
+                if (name.hasId() || e.httpStatus() == 401 || e.httpStatus() == 403) {
+                    throw e;
+                }
+                result.put("error", e.line());
+                err().println("rollcall: " + PlainText.escape(instance.id() + ": " + e.line()));
+                exit = 1;
+            }
+            results.add(result);
+        }
+        if (json()) {
+            out().println(new JsonObject().put("instances", results).encode());
+        }
+        return exit;
+    }
+
+    private static List<InstanceName> instances(AgentHttp http, InstanceName name) {
+        List<JsonObject> all =
+                JsonResponse.list(new JsonObject(http.get(name.servicePath() + "?all=true", "instances")), "instances");
+        if (all.isEmpty()) {
+            throw new CommandException("no instance of '" + name + "' is registered");
+        }
+        if (all.size() > MAX_INSTANCES) {
+            throw new CommandException("'" + name + "' has " + all.size() + " instances, name one: rollcall instances "
+                    + name + " lists the IDs");
+        }
+        return all.stream()
+                .map(instance -> new InstanceName(name.service(), text(instance, "id")))
+                .toList();
+    }
+
+    private void print(InstanceName instance, List<JsonObject> checks) {
+        if (json()) {
+            return;
+        }
+        if (checks.isEmpty()) {
+            out().println(PlainText.escape(instance.id() + ": no checks"));
+        }
+        for (JsonObject check : checks) {
+            out().println(PlainText.escape(instance.id() + ": " + InstanceTable.checkState(check)));
+            text(check, "output").strip().lines().forEach(line -> out().println("    " + line));
+        }
+        out().flush();
+    }
+}

@@ -1,0 +1,116 @@
+package dev.rollcall.agent.cli;
+
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "register",
+        description = {
+            "Registers an external instance: one without an agent, such as a database.",
+            "It stays until rollcall deregister. Registering its ID again replaces it."
+        },
+        footer = {
+            "",
+            "Example: rollcall register db --address 10.0.0.9 --port 5432 \\",
+            "           --check tcp://10.0.0.9:5432"
+        })
+final class RegisterCommand extends RemoteCommand {
+    @Parameters(paramLabel = "SERVICE", description = "name of the service, or SERVICE/ID")
+    private String service = "";
+
+    @Option(names = "--address", required = true, paramLabel = "HOST", description = "host name or IP address")
+    private String address = "";
+
+    @Option(names = "--port", required = true, paramLabel = "PORT", description = "port of the service")
+    private int port;
+
+    @Option(names = "--id", paramLabel = "ID", description = "ID of the instance (default: SERVICE-ADDRESS-PORT)")
+    private @Nullable String id;
+
+    @Option(names = "--tag", paramLabel = "TAG", description = "tag; can be repeated")
+    private List<String> tags = new ArrayList<>();
+
+    @Option(names = "--meta", paramLabel = "K=V", description = "metadata entry; can be repeated")
+    private List<String> meta = new ArrayList<>();
+
+    @Option(names = "--zone", paramLabel = "ZONE", description = "zone of the instance")
+    private @Nullable String zone;
+
+    @Option(names = "--weight", paramLabel = "N", description = "weight relative to the other instances (default: 100)")
+    private @Nullable Integer weight;
+
+    @Option(
+            names = "--check",
+            paramLabel = "URL",
+            description = "health check: http://.., https://.., tcp://host:port, tls://host:port, grpc://.. or"
+                    + " grpcs://..; can be repeated")
+    private List<String> checks = new ArrayList<>();
+
+    @Option(names = "--check-interval", paramLabel = "TIME", description = "time between checks, like 10s")
+    private @Nullable String interval;
+
+    @Option(names = "--check-timeout", paramLabel = "TIME", description = "time after which a check fails, like 2s")
+    private @Nullable String timeout;
+
+    @Override
+    public Integer call() {
+        InstanceName name = InstanceName.parse(this, service, id);
+        if (checks.isEmpty() && (interval != null || timeout != null)) {
+            throw usage("--check-interval and --check-timeout need a --check");
+        }
+        JsonObject request = withoutNulls(new JsonObject()
+                .put("service", name.service())
+                .put("id", name.hasId() ? name.id() : null)
+                .put("address", address)
+                .put("port", port)
+                .put("zone", zone)
+                .put("tags", tags.isEmpty() ? null : new JsonArray(tags))
+                .put("meta", meta.isEmpty() ? null : meta())
+                .put("weight", weight)
+                .put("checks", checks.isEmpty() ? null : checks()));
+        JsonObject registered =
+                new JsonObject(agentHttp().post("/v1/external", request.encode(), "id", AgentHttp.OWNER_TIMEOUT));
+        printResult(
+                registered,
+                registered.getValue("service") + "/" + registered.getValue("id") + " is registered, status "
+                        + registered.getValue("status"));
+        return 0;
+    }
+
+    private JsonObject meta() {
+        JsonObject entries = new JsonObject();
+        for (String entry : meta) {
+            String[] parts = entry.split("=", 2);
+            if (parts.length < 2) {
+                throw usage("--meta: '" + entry + "' is not KEY=VALUE");
+            }
+            if (entries.containsKey(parts[0])) {
+                throw usage("--meta: the key '" + parts[0] + "' is given twice");
+            }
+            entries.put(parts[0], parts[1]);
+        }
+        return entries;
+    }
+
+    private JsonArray checks() {
+        JsonArray all = new JsonArray();
+        for (String target : checks) {
+            all.add(withoutNulls(new JsonObject()
+                    .put("target", target)
+                    .put("interval", interval)
+                    .put("timeout", timeout)));
+        }
+        return all;
+    }
+
+    private static JsonObject withoutNulls(JsonObject json) {
+        json.getMap().values().removeIf(value -> value == null);
+        return json;
+    }
+}

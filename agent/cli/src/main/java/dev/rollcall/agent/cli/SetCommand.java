@@ -1,0 +1,78 @@
+package dev.rollcall.agent.cli;
+
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "set",
+        description = {
+            "Overrides the weight or the tags of an instance at any agent.",
+            "The override lasts until --reset, its given end, or the end of the instance."
+        },
+        footer = {
+            "",
+            "Example: rollcall set orders orders-2 --weight 10 --reason canary --for 2h",
+            "         rollcall set orders/orders-2 --reset"
+        })
+final class SetCommand extends RemoteCommand {
+    @Parameters(index = "0", paramLabel = "SERVICE", description = "name of the service, or SERVICE/ID")
+    private String service = "";
+
+    @Parameters(index = "1", arity = "0..1", paramLabel = "ID", description = "ID of the instance")
+    private @Nullable String id;
+
+    @Option(names = "--weight", paramLabel = "N", description = "weight relative to the other instances, 1 to 65535")
+    private @Nullable Integer weight;
+
+    @Option(names = "--tag", paramLabel = "TAG", description = "replaces all tags; can be repeated")
+    private List<String> tags = new ArrayList<>();
+
+    @Option(names = "--no-tags", description = "hides all tags")
+    private boolean noTags;
+
+    @Option(names = "--reset", description = "ends the whole override, also a drain")
+    private boolean reset;
+
+    @Mixin
+    private OverrideOptions override = new OverrideOptions();
+
+    @Override
+    public Integer call() {
+        InstanceName instance = InstanceName.parse(this, service, id);
+        if (!instance.hasId()) {
+            throw usage("name an instance: rollcall instances " + instance + " lists the IDs");
+        }
+        JsonObject request = request();
+        String path = instance.path() + "/override";
+        String body = reset
+                ? agentHttp().delete(path, "id")
+                : agentHttp().post(path, request.encode(), "id", AgentHttp.OWNER_TIMEOUT);
+        JsonObject changed = new JsonObject(body);
+        printResult(changed, InstanceTable.of(instance.service(), List.of(changed)));
+        return 0;
+    }
+
+    private JsonObject request() {
+        if (noTags && !tags.isEmpty()) {
+            throw usage("--tag and --no-tags contradict each other");
+        }
+        JsonObject request = override.request(this);
+        if (weight != null) {
+            request.put("weight", weight);
+        }
+        if (noTags || !tags.isEmpty()) {
+            request.put("tags", new JsonArray(tags));
+        }
+        if (reset != request.isEmpty()) {
+            throw usage(reset ? "--reset takes no other change" : "give --weight, --tag or --reset");
+        }
+        return request;
+    }
+}

@@ -1,0 +1,59 @@
+package dev.rollcall.agent.cli;
+
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.OffsetDateTime;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/** Reads and prints times in the zone of this host. */
+final class Times {
+    private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss", Locale.ROOT);
+
+    private Times() {}
+
+    /** Parses a local time; a time of day means its last occurrence. Returns null for any other text. */
+    static @Nullable Instant past(String text) {
+        return parseLocal(text, false);
+    }
+
+    /** Parses RFC 3339 or a local time; a time of day means its next occurrence. Returns null for any other text. */
+    static @Nullable Instant future(String text) {
+        try {
+            return OffsetDateTime.parse(text).toInstant();
+        } catch (DateTimeException withoutOffset) {
+            return parseLocal(text, true);
+        }
+    }
+
+    private static @Nullable Instant parseLocal(String text, boolean future) {
+        ZonedDateTime now = ZonedDateTime.now(ZoneId.systemDefault());
+        try {
+            ZonedDateTime today = now.with(LocalTime.parse(text));
+            return (today.isAfter(now) == future ? today : today.plusDays(future ? 1 : -1)).toInstant();
+        } catch (DateTimeException notATime) {
+            // Perhaps it has a date.
+        }
+        try {
+            return LocalDateTime.parse(text.replace(' ', 'T'))
+                    .atZone(now.getZone())
+                    .toInstant();
+        } catch (DateTimeException notLocal) {
+            return null;
+        }
+    }
+
+    /** Formats a time of a response. One in an unknown format is returned as it is. */
+    static String local(@Nullable String time) {
+        try {
+            return time == null ? "" : TIME.format(Instant.parse(time).atZone(ZoneId.systemDefault()));
+        } catch (DateTimeException otherFormat) {
+            return time == null ? "" : time;
+        }
+    }
+}

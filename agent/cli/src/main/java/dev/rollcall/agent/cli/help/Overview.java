@@ -1,0 +1,69 @@
+package dev.rollcall.agent.cli.help;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** The text of {@code rollcall --help}: the installed commands by task, within 24 lines of 80 columns. */
+public final class Overview {
+    private record Group(String task, String commands) {}
+
+    private static final List<Group> GROUPS = List.of(
+            new Group("Run", "agent reload run template"),
+            new Group("Find services", "services instances checks history consumers"),
+            new Group("Change services", "register deregister drain set"),
+            new Group("Check the cluster", "doctor status members agents support-bundle"),
+            new Group("Change the cluster", "member move-leader snapshot"),
+            new Group("Secure it", "certs auth token"),
+            new Group("Use the store", "kv"),
+            new Group("This program", "help version completion man archive"));
+
+    private Overview() {}
+
+    public static String text(CommandSpec root) {
+        List<String> remaining = new ArrayList<>(
+                CommandTree.subcommands(root).stream().map(CommandSpec::name).toList());
+        StringBuilder commands = new StringBuilder();
+        for (Group group : GROUPS) {
+            List<String> installed = Arrays.stream(group.commands().split(" ", -1))
+                    .filter(remaining::contains)
+                    .toList();
+            remaining.removeAll(installed);
+            commands.append(line(group.task(), installed));
+        }
+        return """
+                Rollcall: a service-discovery agent with the etcd v3 API.
+
+                Usage: rollcall COMMAND [OPTIONS]
+
+                """ + commands + line("Other", remaining) + """
+
+                Examples:
+                  rollcall agent --name n1 --data-dir /var/lib/rollcall
+                  rollcall agent --join n1:2379 --service orders --service-port 8080
+                  rollcall instances orders
+
+                rollcall help --all      what each command does
+                rollcall COMMAND --help  the options of a command
+                rollcall agent --help    the flags of an agent
+                """;
+    }
+
+    /** The text of {@code rollcall help --all}: one line for each command. */
+    public static String all(CommandSpec root) {
+        StringBuilder text = new StringBuilder("Usage: rollcall COMMAND [OPTIONS]\n\nCommands:\n");
+        CommandTree.subcommands(root).stream()
+                .map(command -> String.format(Locale.ROOT, "  %-14s  %s", command.name(), CommandTree.summary(command)))
+                .sorted()
+                .forEach(line -> text.append(line).append('\n'));
+        return text.toString();
+    }
+
+    private static String line(String task, List<String> commands) {
+        return commands.isEmpty()
+                ? ""
+                : String.format(Locale.ROOT, "  %-20s", task) + String.join(", ", commands) + "\n";
+    }
+}

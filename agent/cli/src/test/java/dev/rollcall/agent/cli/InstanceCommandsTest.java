@@ -1,0 +1,208 @@
+package dev.rollcall.agent.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.sun.net.httpserver.HttpServer;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalTime;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests the requests and the output of the commands for instances, against a server with fixed responses. */
+class InstanceCommandsTest {
+    private static final String INSTANCE = "{'id':'o-1','address':'h','port':1,'status':'draining','weight':5}";
+
+    private final Map<String, String> responses = new ConcurrentHashMap<>();
+    private final List<String> changes = new CopyOnWriteArrayList<>();
+    private final ByteArrayOutputStream output = new ByteArrayOutputStream();
+    private HttpServer agent;
+
+    @BeforeEach
+    void startAgent() throws IOException {
+        agent = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        responses.put("GET /version", "{'rollcall':'0.2.0'}");
+        agent.createContext("/", exchange -> {
+            String request = exchange.getRequestMethod() + " " + exchange.getRequestURI();
+            String body = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
+            if (!request.startsWith("GET")) {
+                changes.add((request + " " + body).strip().replace('"', '\''));
+            }
+            String response = responses.getOrDefault(request, "{'detail':'not here'}");
+            byte[] bytes = response.replace('\'', '"').getBytes(UTF_8);
+            exchange.sendResponseHeaders(responses.containsKey(request) ? 200 : 404, bytes.length);
+            exchange.getResponseBody().write(bytes);
+            exchange.close();
+        });
+        agent.start();
+    }
+
+    @AfterEach
+    void stopAgent() {
+        agent.stop(0);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "register db --address h --port 1 --meta v|is not KEY=VALUE",
+                "register db --address h --port 1 --meta v=1 --meta v=2|is given twice",
+                "register db --address h --port 1 --check-interval 1s|need a --check",
+                "deregister db/|is not the name of a service or the ID",
+                "deregister db ..|is not the name of a service or the ID",
+                "drain orders --id=|is not the name of a service or the ID",
+                "drain orders/o-1 --id o-2|name the instance once",
+                "drain --id o-1|needs the name of the service",
+                "drain orders/o-1 --undo --for 1h|--undo takes no",
+                "drain orders/o-1 --for 1h --until 18:00|contradict each other",
+                "drain orders/o-1 --until tomorrow|is not a time",
+                "set orders --weight 1|name an instance",
+                "set orders o-1|give --weight, --tag or --reset",
+                "set orders o-1 --reset --weight 1|--reset takes no other change",
+                "set orders o-1 --tag a --no-tags|contradict each other",
+                "consumers orders/o-1|not for an instance"
+            })
+    void refusesInvalidArgumentsWithoutRequest(String line, String message) {
+        assertTrue(run(2, line).contains(message), () -> output.toString(UTF_8));
+        assertEquals(List.of(), changes);
+    }
+
+    @Test
+    void sendsOnlyGivenFields() {
+        String override = "/v1/services/orders/instances/o-1/override";
+        responses.put("POST /v1/external", "{'service':'db','id':'db-1','status':'starting'}");
+        responses.put("POST " + override, INSTANCE);
+        responses.put("DELETE " + override, INSTANCE);
+        assertEquals(
+                "db/db-1 is registered, status starting\n",
+                run(0, "register db --address h --port 1 --meta q=a=b --check tcp://h:1 --check-timeout 2s"));
+        run(0, "set orders o-1 --no-tags --until 2030-01-01T12:00:00+02:00");
+        run(0, "drain orders/o-1 --undo");
+        run(0, "set orders/o-1 --reset");
+        assertEquals(
+                List.of(
+                        "POST /v1/external {'service':'db','address':'h','port':1,'meta':{'q':'a=b'},"
+                                + "'checks':[{'target':'tcp://h:1','timeout':'2s'}]}",
+                        "POST " + override + " {'until':'2030-01-01T10:00:00Z','tags':[]}",
+                        "POST " + override + " {'drain':false}",
+                        "DELETE " + override),
+                changes);
+    }
+
+    @Test
+    void drainsOwnInstancesWithReasonAndWaitsOnce() {
+        responses.put(
+                "GET /v1/agent",
+                "{'services':[{'service':'a','id':'1'},{'service':'b','id':'2'},{'service':'a','id':'3'}]}");
+        responses.put("POST /v1/services/a/instances/1/override", INSTANCE);
+        responses.put("POST /v1/services/a/instances/3/override?wait=true", INSTANCE);
+        run(0, "drain a --reason disk --wait");
+        assertEquals(2, changes.size());
+        assertTrue(run(1, "drain --reason disk").endsWith("not here; these are draining: [a/1]\n"));
+        assertTrue(run(1, "drain c --reason disk").contains("rollcall drain c --id ID"));
+        assertTrue(run(1, "drain c").contains("rollcall drain c --id ID"));
+    }
+
+    @Test
+    void deregistersNothingIfServiceHasSeveralInstances() {
+        responses.put("GET /v1/external?service=db", "{'instances':[{'id':'a'},{'id':'b'}]}");
+        assertEquals("rollcall: 'db' has 2 external instances, name one: a, b\n", run(1, "deregister db"));
+        assertEquals(List.of(), changes);
+    }
+
+    @Test
+    void showsOverridesAndExternalInstances() {
+        responses.put("GET /v1/services/db?all=true", """
+                {'instances':[{'id':'a','address':'h','port':1,'status':'draining','weight':5,'external':true,'reason':'x',
+                 'override':{'drain':true,'weight':5,'reason':'new\\ndisk','user':'ann','agent':'n2','since':'S','until':'U'}},
+                 {'id':'b','address':'h','port':2,'status':'passing','weight':1}]}
+                """);
+        assertEquals("""
+                ID  ADDRESS  STATUS    ZONE  WEIGHT  TAGS  EXTERNAL
+                a   h:1      draining  -     5       -     yes
+                b   h:2      passing   -     1       -     -
+                a: draining, weight 5; set by ann at agent n2 on S, until U: new\\ndisk
+                """, run(0, "instances db"));
+    }
+
+    @Test
+    void showsChecksOfOtherInstancesIfOneFails() {
+        responses.put("GET /v1/services/db?all=true", "{'instances':[{'id':'a'},{'id':'b'}]}");
+        responses.put(
+                "GET /v1/services/db/instances/b/checks",
+                "{'checks':[{'target':'tcp://h:1','status':'warning','output':'one\\ntwo\\u001b'}]}");
+        assertTrue(run(1, "checks db").endsWith("not here\nb: check tcp://h:1 is warning\n    one\n    two\\u001b\n"));
+    }
+
+    @Test
+    void listsAgentsWithTimeOfTheirState() {
+        String body = "{'agents':[{'id':'n1','address':'h','role':'client','version':'1','state':'vanished',"
+                + "'started':'S','vanished':'V','services':['a','b'],'instances':3}]}";
+        responses.put("GET /v1/agents", body);
+        assertEquals("""
+                ID  ADDRESS  ROLE    ZONE  VERSION  STATE     SINCE  INSTANCES  SERVICES
+                n1  h        client  -     1        vanished  V      3          a,b
+                """, run(0, "agents"));
+        assertEquals(body.replace('\'', '"') + "\n", run(0, "agents --json"));
+    }
+
+    @Test
+    void timeOfDayIsNextOrLastOccurrence() {
+        for (int hour = 0; hour < 24; hour++) {
+            String time = LocalTime.of(hour, 0).toString();
+            Instant before = Instant.now();
+            Instant next = Objects.requireNonNull(Times.future(time));
+            assertTrue(next.isAfter(before) && next.isBefore(before.plus(Duration.ofHours(26))), time);
+            assertTrue(Objects.requireNonNull(Times.past(time)).isBefore(Instant.now()), time);
+        }
+    }
+
+    @Test
+    void liveViewPrintsChangesAndOutlastsFailure() {
+        StringWriter text = new StringWriter();
+        PrintWriter lines = new PrintWriter(text, true);
+        Iterator<String> results = List.of("a", "", "a", "b").iterator();
+        new LiveView(lines, lines, true).follow(() -> {
+            String result = results.next();
+            if (!results.hasNext()) {
+                Thread.currentThread().interrupt();
+            }
+            if (result.isEmpty()) {
+                throw new CommandException("no agent");
+            }
+            return new LiveView.Frame(result, "", "");
+        });
+        assertTrue(Thread.interrupted());
+        assertEquals("a\nrollcall: this list is outdated: no agent\nb\n", text.toString());
+    }
+
+    /** Returns standard output and standard error. */
+    private String run(int exit, String line) {
+        output.reset();
+        List<String> args = new ArrayList<>(List.of(line.split(" ", -1)));
+        args.add("--endpoints=127.0.0.1:" + agent.getAddress().getPort());
+        PrintStream stream = new PrintStream(output, true, UTF_8);
+        assertEquals(exit, Commands.run(args, Map.of(), stream, stream), () -> output.toString(UTF_8));
+        return output.toString(UTF_8);
+    }
+}
