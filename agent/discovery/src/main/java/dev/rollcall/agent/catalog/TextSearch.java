@@ -1,0 +1,77 @@
+package dev.rollcall.agent.catalog;
+
+import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.table.ServiceView;
+import io.vertx.core.Future;
+import io.vertx.ext.web.RoutingContext;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+
+/**
+ * The parameter {@code search} of lists over all services: selects the instances that contain all of its words, in any
+ * case. Unlike a filter it needs no field names and no index.
+ */
+public final class TextSearch {
+    public static final String PARAMETER = "search";
+
+    private static final int MAX_LENGTH = 200;
+    private static final Pattern SPACES = Pattern.compile("\\s+");
+
+    private final Catalog catalog;
+    private final List<String> words;
+
+    /** @throws RejectedException if the request's search is too long */
+    public TextSearch(RoutingContext context, Catalog catalog) {
+        String text = String.join(" ", context.queryParam(PARAMETER));
+        if (text.length() > MAX_LENGTH) {
+            throw new RejectedException(400, "the search is too long: use at most " + MAX_LENGTH + " characters");
+        }
+        this.catalog = catalog;
+        this.words =
+                text.isBlank() ? List.of() : List.of(SPACES.split(text.strip().toLowerCase(Locale.ROOT), -1));
+    }
+
+    /** Returns the matching part of a selection. The pages of a {@link Selection#paged} one are searched when they are read. */
+    public Future<Selection> in(Selection all) {
+        return words.isEmpty() || all.paged()
+                ? Future.succeededFuture(all)
+                : catalog.run(
+                        deadline -> new Selection(matching(all.services(), deadline), all.version(), all.incomplete()));
+    }
+
+    /** Returns the services of a page that have matching instances, with only those. */
+    public Future<List<ServiceView>> in(List<ServiceView> page) {
+        return words.isEmpty() ? Future.succeededFuture(page) : catalog.run(deadline -> matching(page, deadline));
+    }
+
+    private List<ServiceView> matching(List<ServiceView> services, Runnable deadline) {
+        return services.stream()
+                .map(view -> ServiceView.of(
+                        view.name(),
+                        view.index(),
+                        view.instances().stream()
+                                .filter(instance -> matches(instance, deadline))
+                                .toList()))
+                .filter(view -> !view.instances().isEmpty())
+                .toList();
+    }
+
+    /** The web page has the same rule for the instances of one service. */
+    private boolean matches(Instance instance, Runnable deadline) {
+        deadline.run();
+        StringBuilder text = new StringBuilder(String.join(
+                " ",
+                instance.service(),
+                instance.id(),
+                instance.address() + ":" + instance.port(),
+                instance.zone(),
+                instance.agent().id()));
+        instance.tags().forEach(tag -> text.append(' ').append(tag));
+        instance.meta()
+                .forEach(
+                        (key, value) -> text.append(' ').append(key).append('=').append(value));
+        return words.stream().allMatch(text.toString().toLowerCase(Locale.ROOT)::contains);
+    }
+}
