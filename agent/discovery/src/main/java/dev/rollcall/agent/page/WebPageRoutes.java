@@ -6,6 +6,7 @@ import dev.rollcall.agent.http.Bodies;
 import dev.rollcall.agent.http.Problem;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
@@ -22,7 +23,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes of the web page: the static files below {@code /ui/}. They are read from the class path for each request, because
+ * Routes of the web page: the static files below {@code /ui/}, which {@code /} leads to. They are read from the class path for each request, because
  * few agents are asked for them and browsers keep them. Everything that the page shows comes from the other APIs.
  */
 public final class WebPageRoutes {
@@ -50,6 +51,15 @@ public final class WebPageRoutes {
     /** Mounts all routes. */
     public void mountOn(Router router) {
         router.route(PATH + "*").handler(AllowedMethods.only("GET,HEAD", this::respond));
+        // Other methods keep the response for an unknown path.
+        router.route("/").handler(context -> {
+            HttpMethod method = context.request().method();
+            if (method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD)) {
+                respond(context);
+            } else {
+                context.next();
+            }
+        });
     }
 
     private void respond(RoutingContext context) {

@@ -29,6 +29,18 @@ class WebPageRoutesTest {
     }
 
     @Test
+    void rootLeadsToThePage() throws Exception {
+        RouteTestServer.Response redirect = server.get("/");
+        assertEquals(307, redirect.status());
+        assertTrue(redirect.has("Location: ui/"));
+        assertEquals(404, server.get("/other").status());
+        assertEquals(
+                404,
+                server.send("POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n")
+                        .status());
+    }
+
+    @Test
     void servesPageWithStrictPolicyAndCaching() throws Exception {
         RouteTestServer.Response redirect = server.get("/ui");
         assertEquals(307, redirect.status());

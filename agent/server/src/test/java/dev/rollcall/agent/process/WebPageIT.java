@@ -66,18 +66,18 @@ class WebPageIT {
                 Browser browser = new Browser()) {
             voter.start();
             new AgentMonitor(ports.get(0)).awaitReady();
-            browser.open(address + "/ui");
-            awaitText(browser, "1 of 1 instances healthy");
+            browser.open(address);
+            awaitText(browser, "1 of 1 instance passing");
             sidecar.start();
-            awaitText(browser, "2 of 2 instances healthy");
+            awaitText(browser, "2 of 2 instances passing");
 
             browser.type("//input[@type='search']", "we");
             browser.click("//a[.='web']");
-            awaitText(browser, "2 of 2 healthy");
+            awaitText(browser, "2 of 2 passing");
             awaitText(browser, MARKUP);
             browser.click("//button[.='Drain']");
             browser.click("//dialog//button[.='Drain']");
-            awaitText(browser, "1 of 2 healthy");
+            awaitText(browser, "1 of 2 passing");
             JsonObject endpoints = new JsonObject(
                     new AgentMonitor(ports.get(0)).get("/v1/services/web").body());
             assertEquals(
@@ -85,7 +85,7 @@ class WebPageIT {
                     endpoints.getJsonArray("endpoints").getJsonObject(0).getString("id"));
 
             sidecar.terminate();
-            awaitText(browser, "0 of 1 healthy");
+            awaitText(browser, "0 of 1 passing");
             awaitText(browser, "deregistered");
             assertEquals(
                     0,
@@ -98,12 +98,17 @@ class WebPageIT {
             awaitText(
                     browser, "Autopilot: two agents have the name n1: change --name of the one at http://127.0.0.1:1");
             browser.open(address + "/ui/#/keys/rollcall%2Finstances");
-            browser.click("//button[starts-with(., 'rollcall/instances/web/web-n1')]");
+            awaitText(browser, "instances/");
+            browser.click("//a[span='instances/']");
+            awaitText(browser, "web/");
+            browser.click("//a[span='web/']");
+            awaitText(browser, "web-n1");
+            browser.click("//button[span='web-n1']");
             awaitText(browser, "\"status\": \"draining\"");
             assertFalse(browser.text().contains("Edit"), "keys are read-only without --ui-writes");
             put(address, "text/a\u009b\u202eb", "");
-            browser.open(address + "/ui/#/keys/text");
-            awaitText(browser, "text/a\\u009b\\u202eb");
+            browser.open(address + "/ui/#/keys/text/");
+            awaitText(browser, "a\\u009b\\u202eb");
 
             voter.kill();
             awaitText(browser, "Not connected");
@@ -137,11 +142,11 @@ class WebPageIT {
             browser.type("//dialog//input[@autocomplete='username']", "alice");
             browser.type("//dialog//input[@type='password']", "alice");
             browser.click("//dialog//button[.='Log in']");
-            awaitText(browser, "1 of 1 instances healthy");
+            awaitText(browser, "1 of 1 instance passing");
             assertFalse(browser.text().contains("hidden"));
 
             browser.click("//a[.='web']");
-            awaitText(browser, "1 of 1 healthy");
+            awaitText(browser, "1 of 1 passing");
             browser.click("//button[.='Drain']");
             browser.click("//dialog//button[.='Drain']");
             awaitText(browser, "user alice");

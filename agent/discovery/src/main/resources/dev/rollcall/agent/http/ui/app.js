@@ -1,4 +1,5 @@
 // The frame of the page: views, connection state and keyboard.
+import { agentsView } from './agents.js';
 import { follow, get, login, logout, user } from './api.js';
 import { h, plain, time } from './dom.js';
 import { historyView } from './history.js';
@@ -7,7 +8,7 @@ import { membersView } from './members.js';
 import { serviceView } from './service.js';
 import { servicesView } from './services.js';
 
-const VIEWS = { services: servicesView, history: historyView, members: membersView, keys: keysView };
+const VIEWS = { services: servicesView, history: historyView, agents: agentsView, members: membersView, keys: keysView };
 /** Changes in quick succession are shown at once. */
 const REDRAW_MS = 100;
 
@@ -15,7 +16,7 @@ const main = document.getElementById('main');
 const banner = document.getElementById('banner');
 const state = document.getElementById('connection');
 const account = document.getElementById('account');
-const links = [...document.querySelectorAll('nav a')];
+const links = [...document.querySelectorAll('.top nav a')];
 
 /** What all views share. */
 const shared = {
@@ -33,7 +34,7 @@ let redraw;
 
 function open() {
   const [path, ...rest] = location.hash.replace(/^#\/?/, '').split('/');
-  const name = path in VIEWS ? path : 'services';
+  const name = Object.hasOwn(VIEWS, path) ? path : 'services';
   const parameter = decoded(rest.join('/'));
   const create = name === 'services' && parameter ? serviceView : VIEWS[name];
   const last = view?.title;
@@ -118,6 +119,9 @@ function lost(error, heard) {
     h('button', { onclick: () => reconnect() }, 'Try now'));
   } else if (document.body.dataset.connection !== 'lost') {
     show('connecting', 'Connecting');
+  }
+  if (error && !shared.loaded) {
+    draw();
   }
 }
 

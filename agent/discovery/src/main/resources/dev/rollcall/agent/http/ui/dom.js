@@ -18,7 +18,7 @@ export function h(tag, attributes, ...children) {
       element.setAttribute(name, value === true ? '' : value);
     }
   }
-  element.append(...children.flat(3).filter(child => child !== undefined && child !== null && child !== false)
+  element.append(...children.flat(Infinity).filter(child => child !== undefined && child !== null && child !== false)
     .map(child => (typeof child === 'string' ? plain(child) : child)));
   return element;
 }
@@ -79,6 +79,42 @@ export function time(date) {
   return date.toLocaleTimeString([], { hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23' });
 }
 
+/** Returns a time of RFC 3339 as a local one, with the date unless that is today. */
+export function moment(text) {
+  const date = new Date(text);
+  const today = date.toDateString() === new Date().toDateString();
+  return `${today ? '' : `${date.toLocaleDateString([], { day: 'numeric', month: 'short' })} `}${time(date)}`;
+}
+
+/** Orders names, with web-2 before web-10. */
+export const compareNames = new Intl.Collator('en', { numeric: true }).compare;
+
+/** Whether a text contains all words of a search, in any case. */
+export function hasWords(text, query) {
+  const lower = text.toLowerCase();
+  return query.toLowerCase().split(/\s+/).every(word => lower.includes(word));
+}
+
+/** Returns buttons that select one filter of a list. Each choice is a name, empty for all, and its number of rows. */
+export function chips(select) {
+  const element = h('div', { class: 'filters', role: 'group', 'aria-label': 'Filter' });
+  return {
+    element,
+    show(choices, selected) {
+      update(element, choices, ([name]) => name, ([name, number]) =>
+        h('button', { class: 'chip', onclick: () => select(name) }, name || 'all', h('b', {}, number.toLocaleString('en'))));
+      for (const chip of element.children) {
+        chip.setAttribute('aria-pressed', String(chip.dataset.key === selected));
+      }
+    },
+  };
+}
+
+/** Returns the button for further rows of a list, if it has more than those that are shown. */
+export function showMore(total, shown, more) {
+  return total > shown ? [h('button', { onclick: more }, `Show more (${shown.toLocaleString('en')} of ${total.toLocaleString('en')})`)] : [];
+}
+
 /** Returns a search field that the key "/" selects. */
 export function search(label, value, changed) {
   return h('input', {
@@ -88,7 +124,7 @@ export function search(label, value, changed) {
 }
 
 /** Returns a message in place of content. */
-export function notice(title, text, ...actions) {
+export function notice(title, text = '', ...actions) {
   return h('div', { class: 'notice' }, h('strong', {}, title), text && h('p', {}, text), actions);
 }
 

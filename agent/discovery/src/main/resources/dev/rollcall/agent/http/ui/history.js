@@ -1,6 +1,6 @@
 // What happened to the instances, newest first.
 import { get } from './api.js';
-import { h, notice, search, time, update } from './dom.js';
+import { h, hasWords, notice, search, time, update } from './dom.js';
 
 /** Agents record a change within this time. */
 const RECORDED_MS = 1_500;
@@ -12,6 +12,11 @@ function day(date) {
   return date.toLocaleDateString([], { weekday: 'long', day: 'numeric', month: 'long' });
 }
 
+/** Most IDs begin with the name of their service. */
+function fullName({ service, instance }) {
+  return instance?.startsWith(service) ? instance : [service, instance].filter(Boolean).join('/');
+}
+
 function item({ event, first, service }) {
   const date = new Date(event.time);
   return h('li', { class: STATUSES[event.event] ?? event.event },
@@ -19,7 +24,7 @@ function item({ event, first, service }) {
     h('time', { datetime: event.time, title: date.toLocaleString() }, `${event.late ? '~' : ''}${time(date)}`),
     h('div', {},
       h('strong', {}, event.event), event.count > 1 && ` ${event.count} times`,
-      h('span', { class: 'what' }, service ? event.instance : h('a', { href: `#/services/${event.service}`, 'data-row': true }, event.instance || event.service)),
+      h('span', { class: 'what' }, service ? event.instance : h('a', { href: `#/services/${event.service}`, 'data-row': true }, fullName(event))),
       event.reason && h('p', {}, event.reason),
       h('small', {}, [event.address, event.agent && `by ${event.agent}`, event.user && `user ${event.user}`].filter(Boolean).join(' · '))));
 }
@@ -39,7 +44,7 @@ export function timeline(path, { service } = {}) {
 
   function draw() {
     let last = '';
-    const found = events.filter(event => JSON.stringify(event).toLowerCase().includes(text));
+    const found = events.filter(event => hasWords(Object.values(event).join(' '), text));
     update(entries, found.map(event => {
       const date = day(new Date(event.time));
       const first = date !== last;
@@ -81,7 +86,7 @@ export function timeline(path, { service } = {}) {
       }, RECORDED_MS);
     },
     filter(query) {
-      text = query.trim().toLowerCase();
+      text = query;
       draw();
     },
     close() {

@@ -1,7 +1,8 @@
 // The keys of the store. Keys and values are bytes that any client may have written.
-import { etcd, login } from './api.js';
-import { after, decode, encode, hexDump, keyName, prefixEnd, textOf } from './bytes.js';
+import { etcd, login, user } from './api.js';
+import { decode, encode, hexDump, keyName, prefixEnd, textOf } from './bytes.js';
 import { bytes, confirm, count, h, notice, search, update } from './dom.js';
+import { listFolder } from './folders.js';
 
 const PAGE = 100;
 const RELOAD_MS = 1_000;
@@ -10,6 +11,8 @@ const INPUT_MS = 250;
 /** The rest of a larger value is not read. */
 const MAX_RESPONSE = 256 * 1024;
 const HEX_BYTES = 4 * 1024;
+/** The folders that agents write. */
+const OWN_FOLDERS = ['rollcall/', 'rollcall-voters/'];
 
 /** Reads a key at a revision (0: the current one), at most the first part of its value. */
 async function read(key, revision) {
@@ -50,12 +53,31 @@ async function change(key, rangeEnd, revision, signal) {
   }
 }
 
+function link(prefix) {
+  return `#/keys/${encodeURIComponent(prefix)}`;
+}
+
+/** Returns the folder that contains the keys with a prefix; empty for the top. */
+function folderAround(prefix) {
+  return prefix.slice(0, prefix.lastIndexOf('/') + 1);
+}
+
+/** Returns links to a folder and to those above it. */
+function trail(folder) {
+  const names = folder.match(/[^/]*\//g) ?? [];
+  return h('nav', { class: 'trail', 'aria-label': 'Folder' }, h('a', { href: '#/keys' }, 'All keys'),
+    names.map((name, i) => h('a', { href: link(names.slice(0, i + 1).join('')) }, name)));
+}
+
 export function keysView(shared, parameter) {
   const summary = h('p', { class: 'summary' });
   const body = h('ul', { class: 'keys' });
+  const above = h('div');
+  const ownKeys = h('ul', { class: 'keys' });
+  const own = h('details', { class: 'own', hidden: true }, h('summary', {}, "Rollcall's own keys"), ownKeys);
   const rest = h('div', { class: 'rest' });
   const panel = h('div', { class: 'value' });
-  const columns = h('div', { class: 'columns browser' }, h('div', {}, body, rest), panel);
+  const columns = h('div', { class: 'columns browser' }, h('div', {}, above, body, rest, own), panel);
   let prefix = parameter;
   /** First keys of the pages up to the current one. */
   let pages = [];
@@ -71,7 +93,7 @@ export function keysView(shared, parameter) {
     typing = setTimeout(() => {
       prefix = text;
       pages = [];
-      history.replaceState(null, '', `#/keys/${encodeURIComponent(prefix)}`);
+      history.replaceState(null, '', link(prefix));
       load();
     }, INPUT_MS);
   });
@@ -82,22 +104,27 @@ export function keysView(shared, parameter) {
     const first = new TextEncoder().encode(prefix);
     const rangeEnd = encode(prefixEnd(first));
     const start = pages.at(-1) ?? encode(first.length ? first : [0]);
+    const folder = folderAround(prefix);
+    update(above, folder ? [folder] : [], String, trail);
     try {
-      const response = await (await etcd('kv/range', { key: start, range_end: rangeEnd, keys_only: true, limit: PAGE })).json();
+      const page = await listFolder(first, start, PAGE, request.signal);
       if (request !== watch) {
         return;
       }
-      const keys = response.kvs ?? [];
-      const revision = keys.find(kv => kv.key === selected)?.mod_revision;
+      const revision = page.entries.find(entry => entry.key === selected)?.mod_revision;
       if (current && current.mod_revision !== revision) {
         open(selected);
       }
-      total = pages.length ? total : Number(response.count ?? 0);
+      total = pages.length ? total : page.total;
       summary.textContent = count(total, 'key');
-      update(body, keys.map(({ key, mod_revision, lease }) => ({ key, mod_revision, lease, selected: key === selected })), kv => kv.key, keyRow);
-      rest.replaceChildren(...paging(keys, response.more), ...(keys.length ? [] : [notice(prefix ? 'No key begins with this text' : 'The store is empty')]));
-      const end = response.more ? after(keys.at(-1).key) : rangeEnd;
-      await change(start, end, response.header.revision, request.signal);
+      const rows = page.entries.map(entry => ({ ...entry, within: folder, selected: entry.key === selected }));
+      const isOwn = row => !prefix && OWN_FOLDERS.includes(row.folder);
+      update(body, rows.filter(row => !isOwn(row)), row => row.key, entryRow);
+      update(ownKeys, rows.filter(isOwn), row => row.key, entryRow);
+      own.hidden = !rows.some(isOwn);
+      const isEmpty = rows.every(isOwn) && !page.next;
+      rest.replaceChildren(...paging(page.next), ...(isEmpty ? [notice(prefix ? 'No key begins with this text' : 'No keys of applications')] : []));
+      await change(start, page.next ?? rangeEnd, page.revision, request.signal);
       again(request, RELOAD_MS);
     } catch (error) {
       if (request === watch) {
@@ -120,23 +147,30 @@ export function keysView(shared, parameter) {
   function failed(error) {
     summary.textContent = '';
     body.replaceChildren();
-    rest.replaceChildren(error.login
-      ? notice('The keys need a user', error.message, h('button', { class: 'primary', onclick: login }, 'Log in'))
-      : notice('The keys cannot be read', error.message));
+    own.hidden = true;
+    rest.replaceChildren(!error.login
+      ? notice('The keys cannot be read', error.message)
+      : error.status === 403 && user()
+        ? notice(`${user()} may not read all of these keys`, 'Type the beginning of the keys that this user may read.')
+        : notice('The keys need a user', '', h('button', { class: 'primary', onclick: login }, 'Log in')));
   }
 
-  function keyRow({ key, mod_revision: revision, selected: isSelected }) {
-    return h('li', {}, h('button', { class: 'plain', 'data-row': true, 'aria-current': String(isSelected), onclick: () => open(key) },
-      h('span', {}, keyName(key)), h('small', { title: 'revision of the last change' }, revision)));
+  function entryRow({ key, mod_revision: revision, folder, keys, within, selected: isSelected }) {
+    const whole = keyName(key);
+    const name = h('span', {}, (whole.startsWith(within) && whole.slice(within.length)) || whole);
+    return h('li', {}, folder === undefined
+      ? h('button', { class: 'plain', 'data-row': true, 'aria-current': String(isSelected), onclick: () => open(key) },
+        name, h('small', { title: 'revision of the last change' }, `rev ${revision}`))
+      : h('a', { href: link(folder), 'data-row': true }, name, h('small', {}, count(keys, 'key'))));
   }
 
-  function paging(keys, isMore) {
+  function paging(next) {
     const buttons = [];
     if (pages.length) {
       buttons.push(h('button', { onclick: () => { pages.pop(); load(); } }, 'Previous'));
     }
-    if (isMore) {
-      buttons.push(h('button', { onclick: () => { pages.push(after(keys.at(-1).key)); load(); } }, `Next ${PAGE}`));
+    if (next) {
+      buttons.push(h('button', { onclick: () => { pages.push(next); load(); } }, 'Next'));
     }
     return buttons;
   }
@@ -253,7 +287,13 @@ export function keysView(shared, parameter) {
       h('div', { class: 'head' }, h('h1', {}, 'Keys'), summary,
         shared.writes && h('button', { onclick: () => edit(undefined, '') }, 'New key'), field),
       columns),
-    back: () => open(undefined),
+    back() {
+      if (columns.classList.contains('selected')) {
+        open(undefined);
+      } else if (prefix) {
+        location.hash = link(folderAround(prefix.replace(/\/$/, '')));
+      }
+    },
     close() {
       clearTimeout(typing);
       const last = watch;

@@ -1,36 +1,39 @@
 // The list of services.
-import { h, notice, search, update } from './dom.js';
+import { get } from './api.js';
+import { chips, compareNames, count, h, hasWords, notice, search, showMore, update } from './dom.js';
+import { STATUSES } from './status.js';
 
 /** Further rows are shown on request, so that ten thousand services do not slow down the page. */
 const PAGE = 100;
+const INPUT_MS = 250;
+/** While services change, the search is repeated at this interval. */
+const SEARCH_AGAIN_MS = 3_000;
 
-/** Statuses in the order of their columns. An instance with a warning is healthy. */
-const COLUMNS = [['critical', 'failing'], ['draining', 'draining'], ['suspect', 'suspect'], ['starting', 'starting']];
+const COLUMNS = STATUSES.filter(status => status !== 'passing');
 
 /** What the user has typed and selected in the list, kept while a service is open. */
 const list = { query: '', filter: '', limit: PAGE };
+/** The agent's response to a search: the number of matching instances by service, or an error. */
+let matches = { query: '', counts: new Map(), error: undefined };
 
-function healthy(service) {
-  return (service.statuses.passing ?? 0) + (service.statuses.warning ?? 0);
+/** Lower for services that need attention. */
+function rank({ endpoints, statuses }) {
+  return endpoints === 0 ? 0 : statuses.critical || statuses.suspect ? 1 : statuses.warning ? 2 : 3;
 }
 
-function hasProblem(service) {
-  return healthy(service) === 0 || service.statuses.critical > 0 || service.statuses.suspect > 0;
-}
-
-function serviceRow(service) {
-  const ok = healthy(service);
+function serviceRow({ service, matching }) {
   return h('tr', {},
-    h('th', { scope: 'row' }, h('a', { href: `#/services/${service.name}`, 'data-row': true }, service.name)),
-    h('td', { class: 'health' },
+    h('th', { scope: 'row' },
+      h('a', { href: `#/services/${service.name}`, 'data-row': true }, service.name),
+      service.endpoints === 0 && h('small', { class: 'problem' }, 'no endpoints'),
+      matching && h('small', {}, `${count(matching, 'instance')} found`)),
+    h('td', { class: 'health', 'data-label': 'passing' },
       h('span', { class: 'bar', 'aria-hidden': 'true' },
-        [['passing', ok], ...COLUMNS.map(([status]) => [status, service.statuses[status] ?? 0])]
-          .filter(([, number]) => number > 0)
-          .map(([status, number]) => segment(status, number))),
-      h('span', { class: 'healthy' }, `${ok} of ${service.instances}`)),
-    COLUMNS.map(([status, label]) => {
+        ['passing', ...COLUMNS].filter(status => service.statuses[status]).map(status => segment(status, service.statuses[status]))),
+      h('span', { class: 'share' }, `${service.statuses.passing ?? 0} of ${service.instances}`)),
+    COLUMNS.map(status => {
       const number = service.statuses[status] ?? 0;
-      return h('td', { class: `number ${status} ${number ? '' : 'zero'}`, 'data-label': label }, String(number));
+      return h('td', { class: `number ${status} ${number ? '' : 'zero'}`, 'data-label': status }, String(number));
     }));
 }
 
@@ -40,82 +43,119 @@ function segment(status, number) {
   return part;
 }
 
+/** Returns the search that has led to a service because of its instances; empty if there is none. */
+export function instanceSearch(name) {
+  return matches.query === list.query && matches.counts.has(name) && !hasWords(name, list.query) ? list.query : '';
+}
+
 export function servicesView(shared) {
   const summary = h('p', { class: 'summary' });
-  const filters = h('div', { class: 'filters', role: 'group', 'aria-label': 'Filter' });
-  const body = h('tbody');
-  const table = h('table', { class: 'services' },
-    h('thead', {}, h('tr', {},
-      h('th', { scope: 'col' }, 'Service'),
-      h('th', { scope: 'col' }, 'Healthy'),
-      COLUMNS.map(([, label]) => h('th', { scope: 'col', class: 'number' }, label[0].toUpperCase() + label.slice(1))))),
-    body);
-  const rest = h('div', { class: 'rest' });
-  const field = search('Search services', list.query, text => {
-    list.query = text;
+  const filters = chips(status => {
+    list.filter = status;
     list.limit = PAGE;
     draw();
   });
+  const message = h('div');
+  const body = h('tbody');
+  const table = h('table', { class: 'services' },
+    h('thead', {}, h('tr', {},
+      h('th', { scope: 'col' }, 'service'),
+      h('th', { scope: 'col' }, 'passing'),
+      COLUMNS.map(status => h('th', { scope: 'col', class: 'number' }, status)))),
+    body);
+  const rest = h('div', { class: 'rest' });
+  const field = search('Name, tag, zone, address, metadata', list.query, text => {
+    list.query = text.trim();
+    list.limit = PAGE;
+    clearTimeout(timer);
+    timer = setTimeout(find, INPUT_MS);
+    draw();
+  });
 
-  /** All services in the order of the list, those with problems first. */
+  /** All services in the order of the list. */
   let all = [];
+  let timer;
+  let lastSearch;
+  /** Whether services have changed since the last search began. */
+  let outdated = false;
+
+  /** Asks the agent, because the page has no instances. The agent asks a voter if it holds only some services. */
+  async function find() {
+    timer = undefined;
+    outdated = false;
+    const result = lastSearch = { query: list.query, counts: new Map(), error: undefined };
+    try {
+      const { services } = result.query ? await get(`v1/services?search=${encodeURIComponent(result.query)}`) : { services: [] };
+      services.forEach(service => result.counts.set(service.name, service.instances));
+    } catch (error) {
+      result.error = error;
+    }
+    if (result === lastSearch) {
+      matches = result;
+      findAgain();
+      draw();
+    }
+  }
+
+  /** A slow search is not repeated before its response has arrived. */
+  function findAgain() {
+    if (list.query && outdated && (!lastSearch || lastSearch === matches)) {
+      timer ??= setTimeout(find, lastSearch ? SEARCH_AGAIN_MS : 0);
+    }
+  }
 
   function changed() {
-    all = [...shared.services.values()].sort((a, b) => hasProblem(b) - hasProblem(a) || (a.name < b.name ? -1 : 1));
-    const chips = [['', 'All', all.length], ...COLUMNS.map(([status, label]) =>
-      [status, label[0].toUpperCase() + label.slice(1), all.filter(service => service.statuses[status]).length])];
-    const instances = all.reduce((sum, service) => sum + service.instances, 0);
-    filters.hidden = instances === 0;
+    all = [...shared.services.values()].sort((a, b) => rank(a) - rank(b) || compareNames(a.name, b.name));
+    const total = number => all.reduce((sum, service) => sum + number(service), 0);
+    const instances = total(service => service.instances);
+    filters.element.hidden = instances === 0;
     summary.textContent = instances > 0
-      ? `${all.reduce((sum, service) => sum + healthy(service), 0).toLocaleString('en')} of ${instances.toLocaleString('en')} instances healthy`
+      ? `${total(service => service.statuses.passing ?? 0).toLocaleString('en')} of ${count(instances, 'instance')} passing`
       : '';
-    update(filters, chips, chip => chip[0], ([status, label, number]) =>
-      h('button', { class: 'chip', onclick: () => select(status) }, label, h('b', {}, number.toLocaleString('en'))));
+    outdated = true;
+    findAgain();
     draw();
   }
 
   function draw() {
-    for (const chip of filters.children) {
-      chip.setAttribute('aria-pressed', String(chip.dataset.key === list.filter));
-    }
-    const query = list.query.trim().toLowerCase();
-    const found = all.filter(service => service.name.includes(query) && (!list.filter || service.statuses[list.filter]));
-    update(body, found.slice(0, list.limit), service => service.name, serviceRow);
+    // Until the response arrives, the previous one stays, so that the list does not empty with each key.
+    const searched = all.filter(({ name }) => hasWords(name, list.query) || matches.counts.has(name));
+    const having = status => searched.filter(service => !status || service.statuses[status]);
+    filters.show(['', ...COLUMNS].map(status => [status, having(status).length]), list.filter);
+    const found = having(list.filter);
+    update(body, found.slice(0, list.limit).map(service => ({
+      service, matching: !hasWords(service.name, list.query) && matches.counts.get(service.name),
+    })), ({ service }) => service.name, serviceRow);
     table.hidden = found.length === 0;
-    rest.replaceChildren(...more(found));
+    message.replaceChildren(...(matches.error && matches.query === list.query
+      ? [h('div', { class: 'alert' }, h('p', {}, h('strong', {}, 'Only names are searched: '), matches.error.message))] : []));
+    rest.replaceChildren(...(found.length ? showMore(found.length, list.limit, () => { list.limit += PAGE; draw(); }) : [empty()]));
   }
 
-  function more(found) {
-    if (found.length > list.limit) {
-      return [h('button', { onclick: () => { list.limit += PAGE; draw(); } }, `Show ${Math.min(PAGE, found.length - list.limit)} more of ${found.length.toLocaleString('en')}`)];
-    }
-    if (found.length > 0) {
-      return [];
-    }
+  function empty() {
     if (!shared.loaded) {
-      return [notice('Loading services')];
+      return notice(document.body.dataset.connection === 'lost' ? 'No list of services' : 'Loading services');
     }
-    return [all.length
-      ? notice('No service matches', 'Change the search or the filter.')
-      : notice('No services yet', 'Start an agent beside a service:', h('pre', {}, 'rollcall --join HOST:2379 --service web --service-port 8080'))];
-  }
-
-  function select(status) {
-    list.filter = status;
-    list.limit = PAGE;
-    draw();
+    if (all.length === 0) {
+      return notice('No services yet', 'Start an agent beside a service:', h('pre', {}, 'rollcall --join HOST:2379 --service web --service-port 8080'));
+    }
+    return list.query && matches.query !== list.query ? notice('Searching') : notice('No service matches', 'Change the search or the filter.');
   }
 
   return {
     title: 'Services',
     element: h('section', {},
-      h('div', { class: 'head' }, h('h1', {}, 'Services'), summary, field), filters, table, rest),
+      h('div', { class: 'head' }, h('h1', {}, 'Services'), summary, field), filters.element, message, table, rest),
     changed,
     /** Selects the service that was open before. */
     opened(last) {
       const link = [...body.children].find(row => row.dataset.key === last)?.querySelector('a');
       link?.focus();
       link?.scrollIntoView({ block: 'center' });
+    },
+    close() {
+      clearTimeout(timer);
+      lastSearch = undefined;
     },
   };
 }

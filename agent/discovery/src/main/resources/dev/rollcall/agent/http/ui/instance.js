@@ -1,0 +1,95 @@
+// The card of one instance.
+import { login } from './api.js';
+import { h, moment } from './dom.js';
+import { overrideNote, problem } from './override.js';
+import { pill } from './status.js';
+
+/**
+ * @typedef {{ name?: string, type: string, status: string, target?: string, output?: string, problem?: string }} Check
+ * @typedef {import('./override.js').Changeable & { address: string, port: number, status: string, zone: string, ttl: number,
+ *     meta: Record<string, string>, agent: { id: string }, checks?: Check[], reason?: string, external?: boolean,
+ *     users?: { registration?: string, drain?: string } }} Instance
+ *
+ * @typedef {object} Card
+ * @property {Instance} instance
+ * @property {boolean} local whether the agent of this page owns the instance
+ * @property {{ checks: Check[], time?: string }} [outputs] the checks as their agent has reported them
+ * @property {string} [lease]
+ * @property {boolean} needsLogin whether the lease is shown to users only
+ * @property {boolean} open
+ * @property {boolean} busy whether a request for the instance is in flight
+ * @property {Error} [error] of the last request for the instance
+ *
+ * @typedef {Record<'toggle' | 'drain' | 'undo' | 'change' | 'end' | 'fetchOutputs', (instance: Instance) => void>} Actions
+ */
+
+/**
+ * @param {string} name
+ * @param {...unknown} value
+ */
+function fact(name, ...value) {
+  return h('div', {}, h('dt', {}, name), h('dd', {}, ...value));
+}
+
+/** @param {Check} check */
+function checkItem(check) {
+  return h('li', {},
+    pill(check.status),
+    h('span', { class: 'check' }, check.name, ' ',
+      h('small', {}, check.type, check.target && check.target !== check.name && ` · ${check.target}`)),
+    check.output && h('pre', {}, check.output),
+    check.problem && h('pre', {}, check.problem));
+}
+
+/**
+ * @param {Card} card
+ * @param {Actions} actions
+ */
+function details({ instance, outputs, busy }, actions) {
+  // The owner knows the outputs of the checks, and the record their names.
+  const named = instance.checks ?? [];
+  const checks = outputs?.checks.map((check, i) => ({ name: named[i]?.name ?? check.target, ...check })) ?? named;
+  const meta = Object.entries(instance.meta);
+  return h('div', { class: 'details' },
+    meta.length > 0 && h('p', { class: 'tags' }, meta.map(([key, value]) => h('span', {}, h('b', {}, key), ` ${value}`))),
+    h('ul', { class: 'checks' }, checks.map(checkItem)),
+    h('p', { class: 'outputs' },
+      h('button', { disabled: busy, onclick: () => actions.fetchOutputs(instance) }, 'Fetch check output'),
+      outputs?.time && h('small', {}, checks.length ? `fetched at ${moment(outputs.time)}` : 'The instance has no checks.')));
+}
+
+/**
+ * @param {Card} card
+ * @param {Actions} actions
+ */
+export function instanceCard(card, actions) {
+  const { instance, local, outputs, lease, needsLogin, open, busy, error } = card;
+  const { override, reason, users } = instance;
+  const draining = instance.status === 'draining' || override?.drain;
+  const host = instance.address.includes(':') && instance.port ? `[${instance.address}]` : instance.address;
+  const explained = draining ? override?.drain : open && outputs?.checks.some(check => check.output);
+  return h('article', { class: `instance ${instance.status}`, 'aria-busy': String(busy) },
+    h('header', {},
+      pill(instance.status),
+      h('h2', {}, h('button', {
+        class: 'plain', 'data-row': true, 'aria-expanded': String(open), onclick: () => actions.toggle(instance),
+      }, instance.id)),
+      h('span', { class: 'address' }, instance.port ? `${host}:${instance.port}` : host),
+      instance.external && h('span', { class: 'mark', title: 'Registered without an agent of its own' }, 'external'),
+      h('span', { class: 'buttons' },
+        h('button', { disabled: busy, onclick: () => actions.change(instance) }, 'Weight and tags'),
+        h('button', { disabled: busy, onclick: () => (draining ? actions.undo : actions.drain)(instance) }, draining ? 'Return to traffic' : 'Drain'))),
+    reason && !explained && h(draining ? 'p' : 'pre', { class: draining ? 'summary' : 'reason' }, reason),
+    override && overrideNote(override, () => actions.end(instance)),
+    h('dl', {},
+      fact('Zone', instance.zone || '–'),
+      fact('Weight', String(instance.weight)),
+      !instance.external && fact('Lease', `${instance.ttl} s `, open && lease && h('code', {}, lease),
+        open && needsLogin && !lease && h('button', { class: 'link', onclick: login }, 'log in to see its ID')),
+      users?.registration && fact('Registered by', users.registration),
+      draining && !override && users?.drain && fact('Drained by', users.drain),
+      fact(instance.external ? 'Checked by' : 'Agent', instance.agent.id || '–', local && h('small', {}, ' this agent')),
+      instance.tags.length > 0 && fact('Tags', h('span', { class: 'tags' }, instance.tags.map(tag => h('span', {}, tag))))),
+    open && details(card, actions),
+    error && problem(error));
+}

@@ -1,0 +1,124 @@
+// Overrides: what an operator has changed of an instance, and the dialogs that change it.
+import { login, request, RequestError } from './api.js';
+import { h, moment } from './dom.js';
+
+/**
+ * @typedef {{ drain: boolean, weight?: number, tags?: string[], reason?: string, user?: string, agent?: string, since: string,
+ *     until?: string }} Override
+ * @typedef {{ service: string, id: string, weight: number, tags: string[], override?: Override }} Changeable
+ */
+
+/** @param {{ service: string, id: string }} instance */
+export function instancePath({ service, id }) {
+  return `v1/services/${encodeURIComponent(service)}/instances/${encodeURIComponent(id)}`;
+}
+
+/**
+ * Returns the text of a failed request, and a way to log in if that may help.
+ *
+ * @param {unknown} error
+ */
+export function problem(error) {
+  return h('p', { class: 'problem', role: 'alert' }, error instanceof Error ? error.message : String(error), ' ',
+    error instanceof RequestError && error.login && h('button', { type: 'button', class: 'link', onclick: login }, 'Log in'));
+}
+
+/**
+ * Shows what is overridden, why, by which user and until when.
+ *
+ * @param {Override} override
+ * @param {() => void} end
+ */
+export function overrideNote({ drain, weight, tags, reason, user, agent, since, until }, end) {
+  const parts = [drain && 'drained', weight && `weight ${weight}`, tags && (tags.length ? `tags ${tags.join(', ')}` : 'no tags')];
+  const source = [user && `by ${user}`, agent && `at ${agent}`, `since ${moment(since)}`, until ? `until ${moment(until)}` : 'no end'];
+  return h('div', { class: 'override' },
+    h('div', {},
+      h('strong', {}, `Override: ${parts.filter(Boolean).join(' · ')}`),
+      reason && h('p', {}, reason),
+      h('small', {}, source.filter(Boolean).join(' · '))),
+    h('button', { onclick: end }, 'End override'));
+}
+
+/**
+ * Asks for a reason and an end, and drains an instance.
+ *
+ * @param {Changeable} instance
+ * @returns {Promise<void>} completes when the dialog is closed
+ */
+export function drainDialog(instance) {
+  const text = h('p', {}, 'It gets no new requests. It keeps running, and stays drained when its agent restarts.');
+  return ask(instance, 'Drain', [text], () => ({ drain: true }));
+}
+
+/**
+ * Asks for a weight and tags. Only those that the user changes are overridden.
+ *
+ * @param {Changeable} instance
+ * @returns {Promise<void>} completes when the dialog is closed
+ */
+export function changeDialog(instance) {
+  const weight = h('input', { name: 'weight', type: 'number', min: 1, max: 65535, value: instance.weight, placeholder: 'that of the owner' });
+  const tags = h('textarea', { name: 'tags', rows: 3, spellcheck: 'false', autocapitalize: 'off' });
+  tags.value = instance.tags.join('\n');
+  const shownTags = tags.value;
+  return ask(instance, 'Change', [h('label', {}, 'Weight', weight), h('label', {}, 'Tags, one on each line', tags)], () => {
+    const fields = {
+      ...(weight.value !== String(instance.weight) && { weight: weight.value ? Number(weight.value) : null }),
+      ...(tags.value !== shownTags && { tags: String(tags.value).split('\n').map(tag => tag.trim()).filter(Boolean) }),
+    };
+    if (Object.keys(fields).length === 0 && !instance.override) {
+      throw new Error('Change the weight or the tags.');
+    }
+    return fields;
+  });
+}
+
+/**
+ * Shows a dialog that stays open until the owner has applied the change, so that an error loses no input.
+ *
+ * @param {Changeable} instance
+ * @param {string} action
+ * @param {HTMLElement[]} content
+ * @param {() => object} fields returns the fields of the request
+ * @returns {Promise<void>}
+ */
+function ask(instance, action, content, fields) {
+  const until = instance.override?.until;
+  const reason = h('input', { name: 'reason', value: instance.override?.reason, autocomplete: 'off' });
+  const duration = h('input', {
+    name: 'for', autocomplete: 'off', autocapitalize: 'off', placeholder: until ? `ends at ${moment(until)}` : 'no end',
+  });
+  const outcome = h('div');
+  const button = h('button', { class: 'primary' }, action);
+
+  /** @param {Event} event */
+  async function submit(event) {
+    event.preventDefault();
+    button.disabled = true;
+    outcome.replaceChildren(h('p', { class: 'summary', role: 'status' }, 'Waiting for the agent of the instance'));
+    try {
+      const end = duration.value.trim();
+      await request('POST', `${instancePath(instance)}/override`, { ...fields(), reason: reason.value.trim(), ...(end && { for: end }) });
+      dialog.close();
+    } catch (error) {
+      outcome.replaceChildren(problem(error));
+      button.disabled = false;
+    }
+  }
+
+  const dialog = h('dialog', {},
+    h('h2', {}, `${action} ${instance.id}`),
+    h('form', { onsubmit: submit },
+      content,
+      h('label', {}, 'Reason', reason),
+      h('label', {}, 'End the override after, such as 30m or 2h', duration),
+      outcome,
+      h('div', { class: 'actions' }, h('button', { type: 'button', onclick: () => dialog.close() }, 'Cancel'), button)));
+  document.body.append(dialog);
+  dialog.showModal();
+  return new Promise(resolve => dialog.addEventListener('close', () => {
+    dialog.remove();
+    resolve();
+  }));
+}
