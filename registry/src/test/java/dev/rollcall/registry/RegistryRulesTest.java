@@ -27,6 +27,7 @@ class RegistryRulesTest {
                     "org.apiguardian.api",
                     "org.jspecify..",
                     "org.pcollections..",
+                    "javax.crypto..",
                     "java..");
 
     @ArchTest
@@ -54,12 +55,12 @@ class RegistryRulesTest {
                     "..registry.resolver..",
                     "..registry.port..");
 
-    /** The pom has the resolver only for programs that were written against a release. */
+    /** DNS shares the rules of {@code balance}. The resolver itself is for applications. */
     @ArchTest
     static final ArchRule DOES_NOT_USE_THE_RESOLVER = noClasses()
             .that()
             .resideOutsideOfPackages("..registry.resolver..", "..registry.balance..")
             .should()
             .dependOnClassesThat()
-            .resideInAnyPackage("..registry.resolver..", "..registry.balance..");
+            .resideInAPackage("..registry.resolver..");
 }

@@ -65,6 +65,7 @@ final class Discovery {
     private final RegistryCapacity capacity;
     private final Catalog catalog;
     private final History history;
+    private final RemoteOperations operations;
     private final KvRoutes consulKeys;
     private final List<Consumer<Router>> routes;
     private volatile List<ServiceDefinition> configured;
@@ -129,6 +130,16 @@ final class Discovery {
                 new VoterClient(
                         vertx, role::upstream, config.tls().members(), heap.forwardedQueries(), users::lookupToken));
         this.history = new History(vertx, store, agentId, mayHoldStore, registry.table());
+        MemberList members = new MemberList(own, probes);
+        this.operations = new RemoteOperations(
+                vertx,
+                config,
+                role,
+                registry,
+                history,
+                new RemoteOperations.Stores(store, lookups, members::get),
+                gate,
+                metrics);
         // Blocking queries and event streams leave an eighth of the connections to other requests.
         long maxWaiting = maxConnections - maxConnections / 8;
         BlockingQueries blockingQueries = new BlockingQueries((int) Math.min(BlockingQueries.MAX, maxWaiting));
@@ -156,13 +167,18 @@ final class Discovery {
         HistoryRoutes historyRoutes = new HistoryRoutes(history.reader(), gate);
         ConsulRoutes consul = new ConsulRoutes(
                 registry,
+                operations.external(),
                 catalog,
-                new AgentInfo(
-                        agentId, datacenter, role::holdsStore, () -> hostAddress, new MemberList(own, probes)::get),
+                new AgentInfo(agentId, datacenter, role::holdsStore, () -> hostAddress, members::get),
                 blockingQueries,
                 gate);
         this.routes = List.of(
-                lists::mountOn, historyRoutes::mountOn, consul::mountOn, consulKeys::mountOn, dns.httpRoute()::mountOn);
+                lists::mountOn,
+                historyRoutes::mountOn,
+                consul::mountOn,
+                consulKeys::mountOn,
+                dns.httpRoute()::mountOn,
+                operations::mountOn);
         LimitMetrics limits = new LimitMetrics(metrics);
         limits.discovery(lists, registry.services().checkProblems());
         limits.consul(consul, consulKeys, blockingQueries);
@@ -240,6 +256,7 @@ final class Discovery {
     void start() {
         registry.start();
         history.start();
+        operations.start(registry.table());
         if (protection) {
             history.restoreLosses(registry.table());
         }
@@ -251,6 +268,11 @@ final class Discovery {
             configured = services;
             ownAddresses.addAll(ownAddresses(services));
         });
+    }
+
+    /** Drains and deregisters the services, and leaves the list of agents. Never fails. */
+    Future<Void> stop() {
+        return Future.join(operations.stop(), registry.stop()).mapEmpty();
     }
 
     /** Closes what is left after the registry and the history have stopped. */

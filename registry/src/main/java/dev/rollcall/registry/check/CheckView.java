@@ -3,6 +3,7 @@ package dev.rollcall.registry.check;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Status;
+import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,17 @@ public record CheckView(
                 since,
                 output,
                 null);
+    }
+
+    /** Returns the check as responses contain it. */
+    public JsonObject toJson() {
+        return new JsonObject()
+                .put("type", type.text())
+                .put("target", target)
+                .put("status", status.text())
+                .put("since", since.toString())
+                .put("output", output)
+                .put("problem", problem);
     }
 
     /** Display name and free text of a check. Both may be empty. */

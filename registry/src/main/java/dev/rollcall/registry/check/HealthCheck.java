@@ -184,6 +184,13 @@ final class HealthCheck {
         }
     }
 
+    /** Continues a probed check with the status that another agent has found, unless results of this one have replaced it. */
+    void takeOver(Status status) {
+        if (source instanceof ProbeSchedule && (last == null || state.status() == Status.STARTING)) {
+            state = state.with(status);
+        }
+    }
+
     private void expireIfTtlHasEnded() {
         if (source instanceof ReportTimer timer
                 && timer.remainingMs() <= 0

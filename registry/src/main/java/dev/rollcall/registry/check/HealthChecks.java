@@ -175,6 +175,16 @@ public final class HealthChecks {
         }
     }
 
+    /** Continues the probes of another agent: a status changes only after as many results as if that agent had gone on. */
+    @API(status = API.Status.INTERNAL)
+    public void takeOver(List<CheckSummary> stored) {
+        for (HealthCheck check : checks) {
+            stored.stream()
+                    .filter(summary -> summary.id().equals(check.id()) && summary.status() != Status.DRAINING)
+                    .forEach(summary -> check.takeOver(summary.status()));
+        }
+    }
+
     /**
      * Returns after which time the instance has to be deregistered because of checks that are critical, or that have not
      * passed since the start; null if there is none.
@@ -201,6 +211,12 @@ public final class HealthChecks {
     @Deprecated(since = "0.2.0")
     public boolean probed() {
         return conclusive();
+    }
+
+    /** Returns the worst of some statuses of checks; passing if there is none. */
+    @API(status = API.Status.INTERNAL)
+    public static Status worst(List<Status> statuses) {
+        return WORST_FIRST.stream().filter(statuses::contains).findFirst().orElse(Status.PASSING);
     }
 
     /** Returns the worst status of any check; passing if there is none. */

@@ -8,8 +8,11 @@ import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.TableSnapshot;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.apiguardian.api.API;
 
 /**
  * The history of all instances, stored in the key-value store. Each agent can read it; one elected agent records it.
@@ -42,6 +45,7 @@ public final class History {
     private final Recorder recorder;
     private final RecorderElection election;
     private final HistoryReader reader;
+    private final Promise<Void> firstInstance = Promise.promise();
     private Future<Void> ready = Future.succeededFuture();
     private boolean closed;
 
@@ -118,6 +122,7 @@ public final class History {
         long revision = emptyRevision.getAsLong();
         if (revision == 0) {
             election.start();
+            firstInstance.tryComplete();
         } else {
             if (revision != UNKNOWN) {
                 recorder.withoutInstances(revision);
@@ -132,6 +137,18 @@ public final class History {
             closed = true;
             return recorder.finish().transform(ignored -> election.close());
         });
+    }
+
+    /** Adds work that the recorder does beside the history. Must precede {@link #start}. */
+    @API(status = API.Status.INTERNAL)
+    public void whileRecorder(Consumer<KeyValue.Compare> start, Runnable stop) {
+        election.addDuty(start, stop);
+    }
+
+    /** Completes when there have been instances, from which on agents write keys of their own. */
+    @API(status = API.Status.INTERNAL)
+    public Future<Void> firstInstance() {
+        return firstInstance.future();
     }
 
     public HistoryReader reader() {

@@ -1,8 +1,10 @@
 package dev.rollcall.registry.history;
 
+import dev.rollcall.net.text.PlainText;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.InvalidServiceException;
@@ -17,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -58,7 +61,8 @@ final class InstanceTracker {
             AgentIdentity agent,
             int definition,
             String reason,
-            InstanceUsers users) {
+            InstanceUsers users,
+            String overrideReason) {
         static Known of(Pair pair, Instance instance) {
             return new Known(
                     new KeyVersion(pair.createRevision(), pair.modRevision(), pair.lease()),
@@ -69,7 +73,16 @@ final class InstanceTracker {
                     instance.agent(),
                     Objects.hash(instance.zone(), instance.weight(), instance.tags(), instance.meta()),
                     InstanceChange.shortened(instance.details().reason()),
-                    instance.details().users());
+                    instance.details().users(),
+                    overrideReason(instance.details().override()));
+        }
+
+        /** Returns why weight or tags were last set; empty if there is no reason. */
+        private static String overrideReason(InstanceOverride override) {
+            InstanceOverride set = override.change(InstanceOverride.NONE, Set.of(InstanceOverride.Part.DRAIN));
+            return set.isEmpty()
+                    ? ""
+                    : InstanceChange.shortened(PlainText.escape(set.leading().reason()));
         }
 
         InstanceChange change(EventType type, String why) {
@@ -212,7 +225,11 @@ final class InstanceTracker {
         if (before.definition() != now.definition()) {
             return now.change(
                     EventType.CHANGED,
-                    "new zone, weight, tags or metadata",
+                    "new zone, weight, tags or metadata"
+                            + (now.overrideReason().isEmpty()
+                                            || now.overrideReason().equals(before.overrideReason())
+                                    ? ""
+                                    : ": " + now.overrideReason()),
                     now.users().registration());
         }
         return before.reason().equals(now.reason()) ? null : now.change(EventType.CHANGED, now.reason(), drainUser);

@@ -12,7 +12,9 @@ import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Put;
 import dev.rollcall.registry.port.KeyValueException;
 import io.vertx.core.Future;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,14 +32,17 @@ final class RecorderElection {
 
     private static final Logger LOG = LoggerFactory.getLogger(RecorderElection.class);
     private static final long CALL_TIMEOUT_MS = 5_000;
-    private static final int TTL_SECONDS = 10;
+
+    /** Half of the default TTL of an instance, within which another agent has to check the external services. */
+    private static final int TTL_SECONDS = 5;
+
     private static final long DENIED_MS = 60_000;
 
     private final EventLoopExecutor loop;
     private final KeyValue store;
     private final String agent;
     private final Delay delay;
-    private final Recorder recorder;
+    private final List<Duty> duties = new ArrayList<>();
     private final RenewedLease lease;
     private final Backoff backoff;
     private final KeyMirror<Change> mirror;
@@ -59,7 +64,7 @@ final class RecorderElection {
         this.store = store;
         this.agent = agent;
         this.delay = delay;
-        this.recorder = recorder;
+        addDuty(recorder::start, recorder::stop);
         this.lease = new RenewedLease(loop, store, this::restart);
         this.mirror = KeyMirror.ofKeys(
                 loop,
@@ -67,6 +72,13 @@ final class RecorderElection {
                 (revision, changes) -> changes.forEach(change -> update(change.deleted() ? null : change.pair())),
                 (revision, found) ->
                         update(found.isEmpty() ? null : found.get(0).pair()));
+    }
+
+    private record Duty(Consumer<Compare> start, Runnable stop) {}
+
+    /** @param start gets a condition that is true while this agent is elected */
+    void addDuty(Consumer<Compare> start, Runnable stop) {
+        duties.add(new Duty(start, stop));
     }
 
     boolean isElected() {
@@ -97,7 +109,7 @@ final class RecorderElection {
     private Future<Void> resign() {
         if (elected) {
             elected = false;
-            recorder.stop();
+            duties.forEach(duty -> duty.stop().run());
         }
         return lease.revoke();
     }
@@ -146,7 +158,8 @@ final class RecorderElection {
                     backoff.reset();
                     elected = true;
                     LOG.debug("history: this agent records the changes of instances");
-                    recorder.start(new Compare(KEY, result.result().revision()));
+                    Compare held = new Compare(KEY, result.result().revision());
+                    duties.forEach(duty -> duty.start().accept(held));
                 });
     }
 }

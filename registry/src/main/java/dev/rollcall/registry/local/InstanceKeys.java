@@ -27,6 +27,10 @@ final class InstanceKeys {
     private final EventLoopExecutor loop;
     private final KeyValue store;
     private final RetryQueue retries;
+
+    /** Whether the audit of a lease finds the changes that the watch has missed. */
+    private final boolean audited;
+
     private final Runnable onChange;
     private final Runnable onListedAgain;
     private final Consumer<Throwable> onFailure;
@@ -102,6 +106,7 @@ final class InstanceKeys {
         this.loop = shared.loop();
         this.store = shared.store();
         this.retries = shared.retries();
+        this.audited = shared.leases() != null;
         this.onChange = onChange;
         this.instance = new TrackedKey(InstanceRecord.instanceKey(service, id));
         this.endpoint = new TrackedKey(InstanceRecord.endpointKey(service, id));
@@ -220,7 +225,10 @@ final class InstanceKeys {
             mirror.close();
         }
         assumed = false;
-        mirror = KeyMirror.ofAuditedKeys(loop, StoreSource.ofKeys(store, names()), new Changes(), this::listed)
+        StoreSource source = StoreSource.ofKeys(store, names());
+        mirror = (audited
+                        ? KeyMirror.ofAuditedKeys(loop, source, new Changes(), this::listed)
+                        : KeyMirror.ofKeys(loop, source, new Changes(), this::listed))
                 .retryingIn(retries);
         return mirror;
     }
@@ -300,7 +308,7 @@ final class InstanceKeys {
         }
     }
 
-    private static @Nullable Pair find(List<Pair> pairs, String key) {
+    static @Nullable Pair find(List<Pair> pairs, String key) {
         return pairs.stream().filter(pair -> pair.key().equals(key)).findFirst().orElse(null);
     }
 }

@@ -1,6 +1,7 @@
 package dev.rollcall.registry.local;
 
 import dev.rollcall.net.Backoff;
+import dev.rollcall.registry.check.CheckView;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
@@ -8,6 +9,7 @@ import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.port.KeyValue.Delete;
 import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Pair;
@@ -15,12 +17,13 @@ import dev.rollcall.registry.port.KeyValue.Put;
 import dev.rollcall.registry.port.KeyValueException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,7 +47,10 @@ final class InstanceReconciler implements SharedLease.Holder {
     private final AgentUser agentUser;
     private final Desired desired;
     private final InstanceKeys keys;
-    private final SharedLease.Pool pool;
+    /** Null for an external service. */
+    private final SharedLease.@Nullable Pool pool;
+
+    private final Supplier<List<Compare>> conditions;
     private final WatchStarts watchStarts;
     /** The last one has the desired TTL. The keys may be attached to the others until the next write. */
     private final List<SharedLease> leases = new ArrayList<>(1);
@@ -56,6 +62,7 @@ final class InstanceReconciler implements SharedLease.Holder {
     private @Nullable Status loggedStatus;
     private @Nullable AgentIdentity conflictingAgent;
     private @Nullable String refusal;
+    private String appliedRequest = "";
     private final List<Promise<Long>> waiters = new ArrayList<>(0);
     /** Whether the last step has left nothing to do. */
     private boolean settled;
@@ -74,6 +81,11 @@ final class InstanceReconciler implements SharedLease.Holder {
 
         /** The store has this record of an earlier run of the agent. */
         void found(Instance earlier);
+
+        List<CheckView> checks();
+
+        /** Applies a request of another agent, and completes when it is saved. */
+        Future<Void> apply(InstanceRequest request);
 
         /** The store contains the instance, since this revision. */
         void registered(Instance instance, long revision);
@@ -105,6 +117,7 @@ final class InstanceReconciler implements SharedLease.Holder {
                 () -> leases.forEach(SharedLease::auditSoon),
                 this::noteRefusal);
         this.pool = shared.leases();
+        this.conditions = shared.conditions();
         this.watchStarts = shared.watchStarts();
     }
 
@@ -183,10 +196,10 @@ final class InstanceReconciler implements SharedLease.Holder {
         return Future.join(left).mapEmpty();
     }
 
-    private SharedLease join(int ttlSeconds) {
+    private SharedLease join(SharedLease.Pool from, int ttlSeconds) {
         SharedLease lease = lease();
         if (lease == null || lease.ttlSeconds() != ttlSeconds) {
-            lease = pool.join(ttlSeconds, this);
+            lease = from.join(ttlSeconds, this);
             leases.remove(lease);
             leases.add(lease);
         }
@@ -196,6 +209,15 @@ final class InstanceReconciler implements SharedLease.Holder {
     /** Logs the next registration also if the status is the same as before. */
     void logNext() {
         loggedStatus = null;
+    }
+
+    /** Runs changes of the desired state, and reconciles once after them. */
+    void batch(Runnable changes) {
+        boolean running = stepRunning;
+        stepRunning = true;
+        changes.run();
+        stepRunning = running;
+        reconcile();
     }
 
     void reconcile() {
@@ -266,10 +288,19 @@ final class InstanceReconciler implements SharedLease.Holder {
             adjustEpoch(stored);
             wanted = desired.instance(agent);
         }
-        if (stored != null && !agent.owns(stored.agent())) {
+        if (stored != null && !owns(stored)) {
             return handleConflict(stored.agent());
         }
         conflictingAgent = null;
+        Pair record = stored == null ? null : keys.instance().pair();
+        InstanceRequest request = record == null ? null : InstanceRequest.in(record.value());
+        if (record != null && request != null && request.reply() == null) {
+            return accept(request, record);
+        }
+        if (request != null && request.publicKey().isEmpty() && !request.id().equals(appliedRequest)) {
+            appliedRequest = request.id();
+            return desired.apply(request).compose(saved -> step());
+        }
         Goal goal = desired.goal();
         if (goal == Goal.ABSENT) {
             state = RegistrationState.WAITING;
@@ -280,6 +311,14 @@ final class InstanceReconciler implements SharedLease.Holder {
             loggedStatus = null;
             LOG.warn("{}: instance record was deleted from the store, registering again", this);
         }
+        if (pool == null) {
+            // Until the first probes complete, the record says more than this agent knows.
+            boolean known = goal != Goal.PRELIMINARY
+                    || stored == null
+                    || request != null
+                    || !stored.details().override().equals(wanted.details().override());
+            return known ? write(wanted, null) : Future.succeededFuture();
+        }
         if (goal == Goal.PRELIMINARY
                 && stored != null
                 && stored.isEndpoint()
@@ -288,9 +327,48 @@ final class InstanceReconciler implements SharedLease.Holder {
             // until the first probes complete or its lease expires.
             return Future.succeededFuture();
         }
-        SharedLease lease = join(wanted.ttlSeconds());
+        SharedLease lease = join(pool, wanted.ttlSeconds());
         // Evaluate the keys again after a grant, because another agent may have taken them meanwhile.
         return lease.id() == 0 ? lease.grant().compose(ignored -> step()) : write(wanted, lease);
+    }
+
+    /** An external service belongs to the agent that checks it. */
+    private boolean owns(Instance stored) {
+        return stored.details().external() ? pool == null : pool != null && agent.owns(stored.agent());
+    }
+
+    private Future<Void> accept(InstanceRequest request, Pair record) {
+        String accepted = asStored(request.accept(desired.checks()).addTo(record.value()));
+        return txn(List.of(new Put(record.key(), accepted, record.lease())))
+                .onFailure(unknown -> keys.refresh())
+                .map(result -> {
+                    if (result.succeeded()) {
+                        keys.applyWrite(keys.instance(), result.revision(), accepted, record.lease());
+                    } else {
+                        keys.applyReads(result);
+                    }
+                    stepPending = true;
+                    return null;
+                });
+    }
+
+    /** Writes if the keys are unchanged, and reads them otherwise. Fails if only a further condition is false. */
+    private Future<KeyValue.TxnResult> txn(List<Op> writes) {
+        List<Compare> unchanged = keys.unchanged();
+        List<Compare> further = conditions.get();
+        List<Compare> all = further.isEmpty()
+                ? unchanged
+                : Stream.concat(unchanged.stream(), further.stream()).toList();
+        return loop.withTimeout(CALL_TIMEOUT_MS, store.txn(all, writes, keys.reads()))
+                .compose(result -> {
+                    if (result.succeeded() || further.isEmpty()) {
+                        return Future.succeededFuture(result);
+                    }
+                    keys.applyReads(result);
+                    return keys.unchanged().equals(unchanged)
+                            ? Future.failedFuture("the definition or the checker of the external service has changed")
+                            : Future.succeededFuture(result);
+                });
     }
 
     private void updateKeys(Instance instance) {
@@ -305,7 +383,11 @@ final class InstanceReconciler implements SharedLease.Holder {
      */
     private void adjustEpoch(@Nullable Instance stored) {
         epochAdjusted = true;
-        if (stored != null) {
+        if (stored != null && pool == null) {
+            if (owns(stored)) {
+                desired.found(stored);
+            }
+        } else if (stored != null) {
             if (agent.id().equals(stored.agent().id())) {
                 desired.found(stored);
             }
@@ -313,13 +395,13 @@ final class InstanceReconciler implements SharedLease.Holder {
         }
     }
 
-    private Future<Void> write(Instance instance, SharedLease lease) {
-        String record = asStored(InstanceRecord.encode(instance));
+    private Future<Void> write(Instance instance, @Nullable SharedLease lease) {
+        String record = asStored(InstanceRecord.encode(instance).encode());
         // gRPC clients would connect to port 0.
         String endpoint = instance.isEndpoint() && instance.port() != 0
-                ? asStored(InstanceRecord.encodeEndpoint(instance))
+                ? asStored(InstanceRecord.encodeEndpoint(instance).encode())
                 : null;
-        long leaseId = lease.id();
+        long leaseId = lease == null ? 0 : lease.id();
         List<Op> writes = new ArrayList<>(2);
         for (InstanceKeys.TrackedKey trackedKey : keys.previousKeys()) {
             if (trackedKey.isAttachedTo(leaseId)) {
@@ -332,29 +414,28 @@ final class InstanceReconciler implements SharedLease.Holder {
             markRegistered(instance);
             return Future.succeededFuture();
         }
-        return loop.withTimeout(CALL_TIMEOUT_MS, store.txn(keys.unchanged(), writes, keys.reads()))
-                .transform(result -> {
-                    if (result.failed()) {
-                        return writeFailed(lease, leaseId, result.cause());
-                    }
-                    long revision = result.result().revision();
-                    if (result.result().succeeded()) {
-                        keys.applyWrite(keys.instance(), revision, record, leaseId);
-                        keys.applyWrite(keys.endpoint(), revision, endpoint, leaseId);
-                        epochAdjusted = true;
-                        markRegistered(instance);
-                    } else {
-                        keys.applyReads(result.result());
-                        stepPending = true;
-                    }
-                    keys.confirm(revision, watchStarts);
-                    return Future.succeededFuture();
-                });
+        return txn(writes).transform(result -> {
+            if (result.failed()) {
+                return writeFailed(lease, leaseId, result.cause());
+            }
+            long revision = result.result().revision();
+            if (result.result().succeeded()) {
+                keys.applyWrite(keys.instance(), revision, record, leaseId);
+                keys.applyWrite(keys.endpoint(), revision, endpoint, leaseId);
+                epochAdjusted = true;
+                markRegistered(instance);
+            } else {
+                keys.applyReads(result.result());
+                stepPending = true;
+            }
+            keys.confirm(revision, watchStarts);
+            return Future.succeededFuture();
+        });
     }
 
     /** Returns the text as the store returns it, without halves of surrogate pairs: any other would be written for ever. */
-    private static String asStored(JsonObject json) {
-        return new String(json.encode().getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
+    private static String asStored(String json) {
+        return new String(json.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
     }
 
     private static void addWrite(
@@ -388,10 +469,10 @@ final class InstanceReconciler implements SharedLease.Holder {
     }
 
     /** If the outcome is unknown, the keys are read again. */
-    private Future<Void> writeFailed(SharedLease lease, long leaseId, Throwable cause) {
-        if (cause instanceof KeyValueException refused && refused.isLeaseNotFound()) {
+    private Future<Void> writeFailed(@Nullable SharedLease lease, long leaseId, Throwable cause) {
+        if (lease != null && cause instanceof KeyValueException refused && refused.isLeaseNotFound()) {
             lease.notFound(leaseId);
-        } else if (cause instanceof KeyValueException refused && refused.isDenied()) {
+        } else if (lease != null && cause instanceof KeyValueException refused && refused.isDenied()) {
             return blameLease(lease, leaseId, cause);
         } else if (!isRefusal(cause)) {
             keys.refresh();

@@ -7,6 +7,8 @@ import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.InstanceOverride;
+import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
@@ -43,8 +45,11 @@ public final class LocalServices {
     private static final Logger LOG = LoggerFactory.getLogger(LocalServices.class);
     private static final long DRAIN_WRITE_TIMEOUT_MS = 5_000;
     private static final long TABLE_TIMEOUT_MS = 5_000;
-    private static final String DEFAULT_MAINTENANCE = "in maintenance mode, no reason given";
-    private static final int MAX_REASON = 1_024;
+    private static final int MAX_REASON = InstanceOverride.MAX_REASON;
+
+    /** The reason of a maintenance mode that was given none. */
+    @API(status = API.Status.INTERNAL)
+    public static final String DEFAULT_MAINTENANCE = "in maintenance mode, no reason given";
 
     private final EventLoopExecutor loop;
     private final Probes probes;
@@ -55,6 +60,7 @@ public final class LocalServices {
     /** Who requests the changes; empty for this agent. */
     private final String user;
 
+    private final Registration.Shared shared;
     private final Registrations registrations;
     private final @Nullable SavedServicesFile file;
 
@@ -87,10 +93,11 @@ public final class LocalServices {
         this.agentUser = new AgentUser();
         this.user = "";
         this.drainDelayMs = options.drainDelay().toMillis();
-        Registration.Shared shared = new Registration.Shared(
+        this.shared = new Registration.Shared(
                 loop,
                 store,
                 new SharedLease.Pool(loop, store),
+                List::of,
                 new WatchStarts(loop),
                 // The lists and leases of all agents come first. No write depends on these watches.
                 new RetryQueue(loop, () -> store.spreadMs() * 3 / 2),
@@ -143,6 +150,7 @@ public final class LocalServices {
         this.addresses = services.addresses;
         this.agentUser = services.agentUser;
         this.registrations = services.registrations;
+        this.shared = services.shared;
         this.file = services.file;
         this.user = user;
     }
@@ -312,10 +320,12 @@ public final class LocalServices {
         }
 
         @Override
-        public void reportedStatusChanged(Registration registration) {
+        public Future<Void> save(Registration registration) {
             changed(registration, false);
+            Promise<Void> saved = Promise.promise();
             // Deferred, so that a registration and the status of its checks share one save.
-            loop.run(() -> saveOrWarn(false));
+            loop.run(() -> saveOrWarn(false).onComplete(saved));
+            return saved.future();
         }
     }
 
@@ -331,6 +341,25 @@ public final class LocalServices {
                 id,
                 false,
                 () -> registrations.require(service, id).setMaintenance(maintenanceReason(enabled, reason), user));
+    }
+
+    /** See {@link InstanceRequests#override}. Completes when the change is saved, or cannot be. */
+    Future<Void> override(String service, String id, InstanceOverride set, Set<Part> ended) {
+        return loop.call(() -> {
+            Registration registration = registrations.require(service, id);
+            registration.override(set, ended, user);
+            return shared.owner().save(registration);
+        });
+    }
+
+    /** Returns what other parts of this package share with the registrations. */
+    Registration.Shared shared() {
+        return shared;
+    }
+
+    /** Returns the registrations, which are confined to the loop of {@link #shared}. */
+    Registrations registrations() {
+        return registrations;
     }
 
     /**

@@ -2,6 +2,7 @@ package dev.rollcall.registry.local;
 
 import dev.rollcall.net.store.RetryQueue;
 import dev.rollcall.net.text.PlainText;
+import dev.rollcall.registry.check.CheckView;
 import dev.rollcall.registry.check.HealthChecks;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.check.ReportedStatus;
@@ -11,18 +12,24 @@ import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
+import dev.rollcall.registry.model.InstanceOverride;
+import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValue.Compare;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,11 +43,14 @@ final class Registration implements InstanceReconciler.Desired {
 
     static final String DRAIN_REQUESTED = "drain requested";
 
+    private static final long CLOCK_CHECK_MS = 60_000;
+
     private final EventLoopExecutor loop;
     private final Owner owner;
     private final HostAddresses addresses;
     private final AgentUser agentUser;
     private final boolean configured;
+    private final boolean external;
     private final HealthChecks checks;
     private final CriticalTimer criticalTimer;
     private final InstanceReconciler reconciler;
@@ -61,7 +71,8 @@ final class Registration implements InstanceReconciler.Desired {
     private boolean drainRequested;
 
     private @Nullable Promise<DrainResult> drainPromise;
-    private @Nullable String maintenance;
+    private InstanceOverride override = InstanceOverride.NONE;
+    private long overrideTimer = -1;
     private @Nullable String agentMaintenance;
     /** Statuses of the TTL checks when the owner was last told. */
     private List<Status> reportedStatuses = List.of();
@@ -78,15 +89,21 @@ final class Registration implements InstanceReconciler.Desired {
         /** A check has reached its limit, see {@link CheckDefinition#deregisterAfter}. */
         void criticalTooLong(Registration registration);
 
-        /** The status of a TTL check has changed, so that it has to be saved. */
-        void reportedStatusChanged(Registration registration);
+        /** The status of a TTL check or the override has changed. Completes when that is saved, or cannot be. */
+        Future<Void> save(Registration registration);
     }
 
-    /** What all registrations of an agent use. */
+    /**
+     * What the registrations of an agent use.
+     *
+     * @param leases null for an external service, whose keys have no lease
+     * @param conditions returns further conditions of each write
+     */
     record Shared(
             EventLoopExecutor loop,
             KeyValue store,
-            SharedLease.Pool leases,
+            SharedLease.@Nullable Pool leases,
+            Supplier<List<Compare>> conditions,
             WatchStarts watchStarts,
             RetryQueue retries,
             Probes probes,
@@ -104,10 +121,11 @@ final class Registration implements InstanceReconciler.Desired {
         this.loop = shared.loop();
         this.addresses = shared.addresses();
         this.agentUser = shared.user();
-        this.isNew = !configured;
+        this.isNew = !configured && shared.leases() != null;
         this.declared = declared;
         this.heapBytes = configured ? 0 : declared.heapBytes();
         this.configured = configured;
+        this.external = shared.leases() == null;
         this.definition = declared.at(HostAddresses.UNKNOWN);
         this.checks = new HealthChecks(loop, shared.probes(), this::statusChanged);
         this.criticalTimer =
@@ -147,14 +165,15 @@ final class Registration implements InstanceReconciler.Desired {
         Map<String, ReportedStatus> reported = new HashMap<>();
         // Default check ids contain the id of the instance.
         checks.reported().forEach((checkId, status) -> reported.put(checkId.replace(id(), stableId()), status));
-        return reported.isEmpty() && !drainRequested && maintenance == null && users.equals(InstanceUsers.NONE)
+        return reported.isEmpty() && !drainRequested && override.isEmpty() && users.equals(InstanceUsers.NONE)
                 ? null
-                : new SavedInstance(name(), drainRequested, reported, users);
+                : new SavedInstance(name(), drainRequested, reported, users, override);
     }
 
     /** Continues with the state of an earlier run, before the first {@link #refresh}. */
     void resume(SavedInstance earlier) {
         users = earlier.users();
+        setOverride(earlier.override());
         isNew = false;
         checks.resume(earlier.checks());
         reportedStatuses = statuses(earlier.checks());
@@ -234,6 +253,18 @@ final class Registration implements InstanceReconciler.Desired {
         refresh();
     }
 
+    /** Starts or changes an external service. No record is written between the change of its checks and their fixed statuses. */
+    void defineExternal(ServiceDefinition stored, String user) {
+        setRegistrationUser(user);
+        reconciler.batch(() -> {
+            change(stored);
+            stored.checks().stream()
+                    .filter(check -> check.action().equals(ExternalService.FIXED_STATUS)
+                            && check.initialStatus() != Status.STARTING)
+                    .forEach(check -> report(check.id(), check.initialStatus(), check.notes()));
+        });
+    }
+
     /**
      * Applies a change of the definition or of the host's addresses. Starts the registration once the address is known.
      */
@@ -263,7 +294,7 @@ final class Registration implements InstanceReconciler.Desired {
         List<Status> reported = statuses(checks.reported());
         if (!reported.equals(reportedStatuses)) {
             reportedStatuses = reported;
-            owner.reportedStatusChanged(this);
+            var unused = owner.save(this);
         }
         withdrawn = withdrawn && !checks.status().getsTraffic();
         updateCriticalTimer();
@@ -299,11 +330,11 @@ final class Registration implements InstanceReconciler.Desired {
     /** Returns the reason of the maintenance mode of this instance, which is independent of that of the agent. */
     @Nullable
     String maintenance() {
-        return maintenance;
+        return override.maintenance();
     }
 
     private @Nullable String maintenanceReason() {
-        return maintenance != null ? maintenance : agentMaintenance;
+        return maintenance() != null ? maintenance() : agentMaintenance;
     }
 
     /**
@@ -312,18 +343,71 @@ final class Registration implements InstanceReconciler.Desired {
      * @param reason null to end it
      */
     boolean setMaintenance(@Nullable String reason, String user) {
-        boolean changed = !Objects.equals(maintenance, reason);
-        if (changed) {
-            setDrainUser(user);
-            maintenance = reason;
-            modeChanged();
+        InstanceOverride.Origin current = override.parts().get(Part.DRAIN);
+        if (Objects.equals(maintenance(), reason) && (current == null || current.until() == null)) {
+            return false;
         }
-        return changed;
+        setDrainUser(user);
+        InstanceOverride set = reason == null
+                ? InstanceOverride.NONE
+                : InstanceOverride.drain(new InstanceOverride.Origin(
+                        reason, agentUser.or(user), reconciler.agent().id(), now(), null));
+        setOverride(override.change(set, Set.of(Part.DRAIN)));
+        return true;
     }
 
-    /** Continues the maintenance mode of an earlier run. */
+    /** Continues the maintenance mode that an earlier release has saved, which has only a reason. */
     void resumeMaintenance(@Nullable String reason) {
-        setMaintenance(reason, users.drain());
+        if (reason != null && maintenance() == null) {
+            setMaintenance(reason, users.drain());
+        }
+    }
+
+    /** Sets and ends parts of the override. The end of the maintenance mode also ends a requested drain. */
+    void override(InstanceOverride set, Set<Part> ended, String user) {
+        if (ended.contains(Part.DRAIN) && drainRequested) {
+            undrain(user);
+        }
+        InstanceOverride changed = override.change(set, ended);
+        if (!Objects.equals(changed.parts().get(Part.DRAIN), override.parts().get(Part.DRAIN))) {
+            setDrainUser(user);
+        }
+        if (changed.weight() != override.weight() || !changed.tags().equals(override.tags())) {
+            setRegistrationUser(user);
+        }
+        setOverride(changed);
+    }
+
+    private void setOverride(InstanceOverride changed) {
+        InstanceOverride current = changed.at(now());
+        boolean differs = !current.equals(override);
+        override = current;
+        loop.cancel(overrideTimer);
+        // The wall clock can be set meanwhile.
+        override.nextEnd()
+                .ifPresent(end -> overrideTimer = loop.after(
+                        end.isAfter(now().plusMillis(CLOCK_CHECK_MS))
+                                ? CLOCK_CHECK_MS
+                                : Duration.between(now(), end).toMillis(),
+                        this::endOverrides));
+        if (differs) {
+            modeChanged();
+        }
+    }
+
+    private void endOverrides() {
+        InstanceOverride before = override;
+        if (!Objects.equals(before.at(now()).maintenance(), before.maintenance())) {
+            setDrainUser("");
+        }
+        setOverride(before);
+        if (!override.equals(before)) {
+            var unused = owner.save(this);
+        }
+    }
+
+    private Instant now() {
+        return Instant.ofEpochMilli(loop.currentTimeMillis());
     }
 
     /** @param reason of the maintenance mode of the agent; null if it is off */
@@ -384,6 +468,7 @@ final class Registration implements InstanceReconciler.Desired {
     /** Stops the checks and the registration, see {@link InstanceReconciler#stop}. */
     Future<Void> stop() {
         stopped = true;
+        loop.cancel(overrideTimer);
         checks.stop();
         criticalTimer.close();
         return reconciler.stop();
@@ -419,18 +504,40 @@ final class Registration implements InstanceReconciler.Desired {
                 ? PlainText.escape(mode)
                 : drainReason != null ? drainReason : open ? checks.reason() : checks.reasonWithoutOutput();
         drainedOnce |= isDraining();
-        return Instance.of(definition, status, agent)
+        Instance own = Instance.of(definition, status, agent)
                 .withDetails(new InstanceDetails(
                         reason,
                         open ? checks.summaries() : checks.summariesWithoutTargets(),
                         definition.consul(),
                         addresses.lastKnown(),
                         InstanceUsers.of(
-                                agentUser.or(users.registration()), drainedOnce ? agentUser.or(users.drain()) : "")));
+                                agentUser.or(users.registration()), drainedOnce ? agentUser.or(users.drain()) : ""),
+                        InstanceOverride.NONE,
+                        external));
+        return override.isEmpty() ? own : override.applyTo(own);
+    }
+
+    @Override
+    public List<CheckView> checks() {
+        return checks.views();
+    }
+
+    @Override
+    public Future<Void> apply(InstanceRequest request) {
+        override(request.set(), request.ended(), request.user());
+        return owner.save(this);
     }
 
     @Override
     public void found(Instance earlier) {
+        if (external) {
+            // The record is all that the previous checker has left.
+            users = InstanceUsers.of(
+                    users.registration(), earlier.details().users().drain());
+            drainedOnce = !users.drain().isEmpty();
+            checks.takeOver(earlier.details().checks());
+            setOverride(earlier.details().override());
+        }
         checks.restore(earlier.details().checks());
         statusChanged();
     }

@@ -45,6 +45,7 @@ final class Registrations {
 
     private int usedChecks;
     private boolean started;
+    private Runnable onChange = () -> {};
 
     /** Creates a registration that is not started yet. */
     @FunctionalInterface
@@ -63,7 +64,13 @@ final class Registrations {
         configured.forEach(definition -> add(factory.create(definition, true)));
     }
 
+    /** Sets the listener of added and removed registrations, and of new addresses. */
+    void onChange(Runnable listener) {
+        onChange = listener;
+    }
+
     private void add(Registration registration) {
+        onChange.run();
         all.add(registration);
         usedBytes += registration.heapBytes();
         usedChecks += registration.declared().checks().size();
@@ -124,7 +131,8 @@ final class Registrations {
             }
             if (earlier != null) {
                 registration.resume(earlier);
-                registration.resumeMaintenance(savedMaintenance.remove(earlier.name()));
+                String reason = savedMaintenance.remove(earlier.name());
+                registration.resumeMaintenance(earlier.override().maintenance() == null ? reason : null);
             }
         }
         setAgentMaintenance(saved.agentMaintenance());
@@ -225,6 +233,7 @@ final class Registrations {
 
     /** Applies a change of the host's addresses. */
     void refresh() {
+        onChange.run();
         for (Registration registration : all) {
             registration.refresh();
             index(registration);
@@ -367,6 +376,7 @@ final class Registrations {
     Future<Void> remove(Registration registration, Future<Void> departure) {
         String key = registration.name();
         all.remove(registration);
+        onChange.run();
         leaving.put(key, departure);
         indexes.forEach(index -> index.remove(registration));
         usedChecks -= registration.declared().checks().size();

@@ -3,6 +3,7 @@ package dev.rollcall.registry.local;
 import static java.util.Objects.requireNonNull;
 
 import dev.rollcall.registry.check.ReportedStatus;
+import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.Status;
@@ -20,10 +21,16 @@ import java.util.TreeMap;
  * @param name service and id at the time of the save, under which its maintenance mode is saved
  * @param drained whether a drain was requested and not undone
  * @param checks state of the TTL checks, by check id
+ * @param override an earlier release saves only its maintenance mode, see {@link SavedServices#maintenance}
  */
-record SavedInstance(String name, boolean drained, Map<String, ReportedStatus> checks, InstanceUsers users) {
+record SavedInstance(
+        String name,
+        boolean drained,
+        Map<String, ReportedStatus> checks,
+        InstanceUsers users,
+        InstanceOverride override) {
     SavedInstance(String name, boolean drained, Map<String, ReportedStatus> checks) {
-        this(name, drained, checks, InstanceUsers.NONE);
+        this(name, drained, checks, InstanceUsers.NONE, InstanceOverride.NONE);
     }
 
     SavedInstance {
@@ -52,6 +59,9 @@ record SavedInstance(String name, boolean drained, Map<String, ReportedStatus> c
                                 .put("atMs", report.atMs())));
         JsonObject json =
                 new JsonObject().put("name", name).put("drained", drained).put("checks", reports);
+        if (!override.isEmpty()) {
+            json.put("override", override.encode());
+        }
         return users.equals(InstanceUsers.NONE)
                 ? json
                 : json.put("registrationUser", users.registration()).put("drainUser", users.drain());
@@ -80,6 +90,7 @@ record SavedInstance(String name, boolean drained, Map<String, ReportedStatus> c
                 requireNonNull(json.getString("name")),
                 json.getBoolean("drained"),
                 checks,
-                InstanceUsers.of(json.getString("registrationUser", ""), json.getString("drainUser", "")));
+                InstanceUsers.of(json.getString("registrationUser", ""), json.getString("drainUser", "")),
+                InstanceOverride.decode(json.getJsonObject("override", new JsonObject())));
     }
 }

@@ -39,7 +39,7 @@ final class SharedLease {
     private long auditTimer = -1;
     private long auditNanos;
 
-    /** An instance with keys on the lease. */
+    /** An instance or the agent itself, with keys on the lease. */
     interface Holder {
         /** Returns the keys that may be attached to the lease. */
         List<String> keys();
@@ -122,7 +122,11 @@ final class SharedLease {
     }
 
     private void lost() {
-        LOG.warn("the lease of this agent's instances expired or was revoked, registering {} again", holders.size());
+        long instances =
+                holders.stream().filter(InstanceReconciler.class::isInstance).count();
+        if (instances > 0) {
+            LOG.warn("the lease of this agent's instances expired or was revoked, registering {} again", instances);
+        }
         List.copyOf(holders).forEach(Holder::leaseLost);
     }
 

@@ -56,7 +56,8 @@ public final class Footprint {
                 + of(instance.id(), instance.address(), instance.agent().id(), details.reason())
                 + (details.agentAddress().equals(instance.address()) ? 0 : of(details.agentAddress()))
                 + (references == 0 ? 0 : ENTRY_BYTES + 4L * references)
-                + of(details.users());
+                + of(details.users())
+                + of(details.override());
         long json = JSON_BYTES + 3L * references + JsonSize.of(instance.zone()) + JsonSize.of(details.consul());
         for (String tag : instance.tags()) {
             json += JsonSize.of(tag);
@@ -77,7 +78,8 @@ public final class Footprint {
                 + of(instance.service(), instance.id(), instance.address(), instance.zone())
                 + of(instance.agent().id(), details.agentAddress(), details.reason(), details.consul())
                 + of(instance.tags(), instance.meta())
-                + of(details.users());
+                + of(details.users())
+                + of(details.override());
         for (CheckSummary check : details.checks()) {
             bytes += ENTRY_BYTES + of(check.id(), check.name(), check.type());
         }
@@ -86,6 +88,15 @@ public final class Footprint {
 
     private static long of(InstanceUsers users) {
         return users.equals(InstanceUsers.NONE) ? 0 : ENTRY_BYTES + of(users.registration(), users.drain());
+    }
+
+    private static long of(InstanceOverride override) {
+        long bytes = of(override.tags(), Map.of());
+        for (InstanceOverride.Origin origin : override.parts().values()) {
+            // JSON has the leading origin twice.
+            bytes += 2 * (JSON_BYTES + of(origin.reason(), origin.user(), origin.agent()));
+        }
+        return bytes;
     }
 
     static long of(ServiceDefinition service) {

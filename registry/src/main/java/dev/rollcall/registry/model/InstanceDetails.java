@@ -11,9 +11,17 @@ import java.util.List;
  * @param checks status of each health check. Output is not included, because it changes with each probe
  * @param consul attributes that only the Consul API knows, as a JSON object; empty for none
  * @param agentAddress host name or IP address of the agent that wrote the record; empty if it is unknown
+ * @param override what operators have set; status, weight and tags of the instance include it
+ * @param external whether the instance has no agent and no lease: its definition is in the store
  */
 public record InstanceDetails(
-        String reason, List<CheckSummary> checks, String consul, String agentAddress, InstanceUsers users) {
+        String reason,
+        List<CheckSummary> checks,
+        String consul,
+        String agentAddress,
+        InstanceUsers users,
+        InstanceOverride override,
+        boolean external) {
     public static final InstanceDetails NONE = new InstanceDetails("", List.of(), "");
 
     public InstanceDetails {
@@ -21,6 +29,12 @@ public record InstanceDetails(
         if (!agentAddress.isEmpty()) {
             agentAddress = HostPort.requireHost("agent address", agentAddress);
         }
+    }
+
+    /** Creates the details of an instance of an agent, without an override. */
+    public InstanceDetails(
+            String reason, List<CheckSummary> checks, String consul, String agentAddress, InstanceUsers users) {
+        this(reason, checks, consul, agentAddress, users, InstanceOverride.NONE, false);
     }
 
     /** Creates details without users. */
@@ -35,11 +49,11 @@ public record InstanceDetails(
 
     /** Returns the details with another reason. */
     public InstanceDetails withReason(String newReason) {
-        return new InstanceDetails(newReason, checks, consul, agentAddress, users);
+        return new InstanceDetails(newReason, checks, consul, agentAddress, users, override, external);
     }
 
     /** Returns the details with another address of the agent; empty for none. */
     public InstanceDetails withAgentAddress(String host) {
-        return new InstanceDetails(reason, checks, consul, host, users);
+        return new InstanceDetails(reason, checks, consul, host, users, override, external);
     }
 }

@@ -57,6 +57,12 @@ public final class InstanceRecord {
         if (!users.equals(InstanceUsers.NONE)) {
             record.put("users", JsonObject.of("registration", users.registration(), "drain", users.drain()));
         }
+        if (!details.override().isEmpty()) {
+            record.put("override", details.override().encode());
+        }
+        if (details.external()) {
+            record.put("external", true);
+        }
         if (!details.consul().isEmpty()) {
             record.put("consul", new JsonObject(details.consul()));
         }

@@ -2,7 +2,10 @@ package dev.rollcall.registry.model;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,8 +20,7 @@ final class RecordDecoder {
 
     static Instance decode(JsonObject json) {
         JsonObject agent = object(json, "agent");
-        List<String> tags = new ArrayList<>();
-        array(json, "tags").forEach(tag -> tags.add(asText("a tag", tag)));
+        List<String> tags = tags(json);
         Map<String, String> meta = new LinkedHashMap<>();
         object(json, "meta").forEach(pair -> meta.put(pair.getKey(), asText("a metadata value", pair.getValue())));
         Instance instance = Instance.builder(
@@ -58,7 +60,45 @@ final class RecordDecoder {
                 checks,
                 consul,
                 "",
-                InstanceUsers.of(text(users, "registration"), text(users, "drain")));
+                InstanceUsers.of(text(users, "registration"), text(users, "drain")),
+                override(object(json, "override")),
+                Boolean.TRUE.equals(json.getValue("external")));
+    }
+
+    static InstanceOverride override(JsonObject json) {
+        JsonObject origins = object(json, "parts");
+        if (origins.isEmpty()) {
+            return InstanceOverride.NONE;
+        }
+        Map<InstanceOverride.Part, InstanceOverride.Origin> parts = new HashMap<>();
+        for (InstanceOverride.Part part : InstanceOverride.Part.values()) {
+            if (origins.containsKey(part.text())) {
+                JsonObject origin = object(origins, part.text());
+                parts.put(
+                        part,
+                        new InstanceOverride.Origin(
+                                text(origin, "reason"),
+                                text(origin, "user"),
+                                text(origin, "agent"),
+                                time(origin, "since"),
+                                origin.containsKey("until") ? time(origin, "until") : null));
+            }
+        }
+        return new InstanceOverride(parts, count(json, "weight", 0), tags(json));
+    }
+
+    private static List<String> tags(JsonObject json) {
+        List<String> tags = new ArrayList<>();
+        array(json, "tags").forEach(tag -> tags.add(asText("a tag", tag)));
+        return tags;
+    }
+
+    private static Instant time(JsonObject json, String field) {
+        try {
+            return Instant.parse(text(json, field));
+        } catch (DateTimeParseException malformed) {
+            throw new InvalidServiceException(field + " has to be a time");
+        }
     }
 
     /** Clients of Consul receive these attributes as they are, and reject a whole list for one of the wrong type. */

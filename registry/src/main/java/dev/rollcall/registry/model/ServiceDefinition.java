@@ -136,6 +136,12 @@ public record ServiceDefinition(
                 name, id, host, port, zone, weight, tags, meta, ttlSeconds, checks, portCheck, consul);
     }
 
+    /** Returns the definition with other attributes of the Consul API. */
+    public ServiceDefinition withConsul(String json) {
+        return new ServiceDefinition(
+                name, id, address, port, zone, weight, tags, meta, ttlSeconds, checks, portCheck, json);
+    }
+
     /** Returns the definition with other checks. */
     public ServiceDefinition withChecks(List<CheckDefinition> newChecks) {
         return new ServiceDefinition(

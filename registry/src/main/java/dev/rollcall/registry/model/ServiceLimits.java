@@ -29,19 +29,27 @@ final class ServiceLimits {
         }
         requireAtMost("tags", tags.size(), MAX_TAGS);
         requireAtMost("metadata pairs", meta.size(), MAX_META);
-        long characters = tags.stream().mapToLong(String::length).sum();
-        for (Map.Entry<String, String> pair : meta.entrySet()) {
-            characters += pair.getKey().length() + pair.getValue().length();
-        }
-        if (characters > MAX_TAG_AND_META_CHARACTERS) {
-            throw new InvalidServiceException("tags and metadata have " + characters + " characters: use at most "
-                    + MAX_TAG_AND_META_CHARACTERS + " together");
+        if (!fitTogether(tags, meta)) {
+            throw new InvalidServiceException("tags and metadata have " + characters(tags, meta)
+                    + " characters: use at most " + MAX_TAG_AND_META_CHARACTERS + " together");
         }
         if (consul.length() > MAX_DETAIL_CHARACTERS) {
             throw new InvalidServiceException(
                     "tagged addresses, weights and other attributes of the Consul API are too long: use at most "
                             + MAX_DETAIL_CHARACTERS + " characters");
         }
+    }
+
+    static boolean fitTogether(List<String> tags, Map<String, String> meta) {
+        return characters(tags, meta) <= MAX_TAG_AND_META_CHARACTERS;
+    }
+
+    private static long characters(List<String> tags, Map<String, String> meta) {
+        long characters = tags.stream().mapToLong(String::length).sum();
+        for (Map.Entry<String, String> pair : meta.entrySet()) {
+            characters += pair.getKey().length() + pair.getValue().length();
+        }
+        return characters;
     }
 
     /** Limits each pair of a definition as Consul does. Programs that write records themselves are bound only by the sum. */

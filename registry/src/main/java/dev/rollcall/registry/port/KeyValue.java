@@ -81,7 +81,10 @@ public interface KeyValue {
     sealed interface Op permits Put, Delete, Get {}
 
     /** Writes a key, attached to a lease (0 for none). */
-    record Put(String key, String value, long lease) implements Op {}
+    record Put(String key, String value, long lease) implements Op {
+        /** In place of a lease: the key keeps the one that it has. This needs no permission for the other keys of that lease. */
+        public static final long SAME_LEASE = Long.MIN_VALUE;
+    }
 
     /** Deletes a key. */
     record Delete(String key) implements Op {}

@@ -52,6 +52,7 @@ public final class EndpointTable implements Lookup {
     private final MassLossProtection protection;
     private final TableModel model;
     private final UpdateNotifier topics;
+    private final ClientUses uses;
     private final OmissionWatch omissions;
     private final HeldServices.Table parts;
     private final AtomicInteger firstLookups = new AtomicInteger();
@@ -100,6 +101,7 @@ public final class EndpointTable implements Lookup {
         this.model = new TableModel(protection, this::nowMs);
         this.probes = newProbes == null ? null : new SuspectProbes(loop, newProbes, probeIntervalMs, new Suspects());
         this.topics = new UpdateNotifier(loop, this::heldView);
+        this.uses = new ClientUses(loop.currentTimeMillis());
         this.parts = new HeldServices.Table(loop, store, model, new Events());
         this.scope = new TableScope(parts, topics, null);
         this.omissions = new OmissionWatch(loop, model, () -> scope.relist());
@@ -177,6 +179,39 @@ public final class EndpointTable implements Lookup {
 
     @Override
     public Future<Found> find(String service) {
+        Future<Found> found = inspect(service);
+        if (found.succeeded()) {
+            noteUse(service, found.result());
+        } else {
+            found.onSuccess(loaded -> noteUse(service, loaded));
+        }
+        return found;
+    }
+
+    /** Names without instances do not count, because any number of them can be asked for. */
+    private void noteUse(String service, Found found) {
+        if (!found.view().instances().isEmpty()) {
+            uses.touch(service);
+        }
+    }
+
+    /** Returns the services that were passed to {@link #find} and {@link #subscribe}. */
+    @API(status = API.Status.INTERNAL)
+    public ClientUses uses() {
+        return uses;
+    }
+
+    /** Removes the services from {@link #uses} that were not used for an hour. Has to run every few minutes. */
+    @API(status = API.Status.INTERNAL)
+    public Future<Void> expireUses() {
+        return loop.call(() -> {
+            uses.expire(loop.currentTimeMillis(), topics::hasSubscribers);
+            return Future.succeededFuture();
+        });
+    }
+
+    @Override
+    public Future<Found> inspect(String service) {
         if (!ready().succeeded()) {
             return Future.failedFuture(new NotLoadedException());
         }
@@ -294,6 +329,17 @@ public final class EndpointTable implements Lookup {
      */
     @Override
     public Subscription subscribe(String service, EndpointListener listener) {
+        // A view without instances is no sign that the name exists.
+        return observe(service, (view, reset) -> {
+            if (!view.instances().isEmpty()) {
+                uses.touch(service);
+            }
+            listener.changed(view, reset);
+        });
+    }
+
+    @Override
+    public Subscription observe(String service, EndpointListener listener) {
         Subscriber subscriber = new Subscriber(loop.caller(), listener);
         loop.run(() -> {
             topics.add(service, subscriber);
@@ -316,7 +362,7 @@ public final class EndpointTable implements Lookup {
      * @param listener called on the caller's context
      */
     public Subscription subscribeAll(Runnable listener) {
-        return subscribe(UpdateNotifier.ALL, (none, reset) -> listener.run());
+        return observe(UpdateNotifier.ALL, (none, reset) -> listener.run());
     }
 
     /**

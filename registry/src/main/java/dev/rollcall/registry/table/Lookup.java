@@ -16,6 +16,16 @@ public interface Lookup {
     /** See {@link EndpointTable#subscribe}. */
     Subscription subscribe(String service, EndpointListener listener);
 
+    /** Like {@link #find}, for an operator or the agent itself: it does not make this agent a consumer of the service. */
+    default Future<Found> inspect(String service) {
+        return find(service);
+    }
+
+    /** Like {@link #subscribe}, with the difference of {@link #inspect}. */
+    default Subscription observe(String service, EndpointListener listener) {
+        return subscribe(service, listener);
+    }
+
     /** Returns the version of the content; null before the first list. */
     @Nullable
     Version version();

@@ -3,6 +3,7 @@ package dev.rollcall.registry.table;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** When the services of a table were last looked up. Its clock is advanced in steps, so that a lookup seldom writes. */
@@ -10,15 +11,29 @@ final class ServiceUses {
     private static final int MAX_SERVICES = 10_000;
 
     private final Map<String, Long> lastUse = new ConcurrentHashMap<>();
+    private final int maxServices;
     private volatile long nowMs = Long.MIN_VALUE;
 
-    /** Thread-safe. */
-    void touch(String service) {
+    ServiceUses() {
+        this(MAX_SERVICES);
+    }
+
+    ServiceUses(int maxServices) {
+        this.maxServices = maxServices;
+    }
+
+    Set<String> names() {
+        return lastUse.keySet();
+    }
+
+    /** Returns whether the service is added. Thread-safe. */
+    boolean touch(String service) {
         Long last = lastUse.get(service);
         long now = nowMs;
-        if (last == null ? lastUse.size() < MAX_SERVICES : last != now) {
-            lastUse.put(service, now);
+        if (last == null ? lastUse.size() < maxServices : last != now) {
+            return lastUse.put(service, now) == null;
         }
+        return false;
     }
 
     /** Later uses count as more recent than all before. */

@@ -67,7 +67,13 @@ final class SharedTexts {
                 .weight(instance.weight())
                 .ttlSeconds(instance.ttlSeconds())
                 .details(new InstanceDetails(
-                        details.reason(), checks, held.apply(details.consul()), agentAddress, details.users()))
+                        details.reason(),
+                        checks,
+                        held.apply(details.consul()),
+                        agentAddress,
+                        details.users(),
+                        details.override(),
+                        details.external()))
                 .build();
     }
 

@@ -14,6 +14,8 @@ import dev.rollcall.storage.api.AuthUserGrantRoleRequest;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.Permission;
 import io.vertx.core.json.JsonObject;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -181,13 +183,16 @@ final class AuthCommand implements Runnable {
             boolean isPrefix = service.endsWith("*");
             String keys = isPrefix ? service.substring(0, service.length() - 1) : service + "/";
             List<Permission> permissions = new ArrayList<>(List.of(prefix(Permission.Type.READ, "rollcall/")));
-            for (String kind : List.of("instances", "endpoints", "critical")) {
+            for (String kind : List.of("instances", "endpoints", "critical", "external")) {
                 permissions.add(prefix(Permission.Type.READWRITE, "rollcall/" + kind + "/" + keys));
             }
             if (!isPrefix) {
                 // It confirms a mass loss.
                 permissions.add(key(Permission.Type.READWRITE, "rollcall/instances/" + service));
             }
+            permissions.add(prefix(
+                    Permission.Type.READWRITE,
+                    "rollcall/agents/" + URLEncoder.encode(user, StandardCharsets.UTF_8) + "/"));
             String role = "service-" + service;
             role(role, permissions);
             user(user, role);

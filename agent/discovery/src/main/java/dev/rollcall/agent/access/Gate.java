@@ -301,8 +301,7 @@ public final class Gate {
      *
      * @param write gets the backend of each attempt
      */
-    <T> Future<T> writeFor(RoutingContext context, Function<Backend, Future<T>> write) {
-        Caller caller = caller(context);
+    <T> Future<T> writeFor(Caller caller, Function<Backend, Future<T>> write) {
         return write.apply(users.agent())
                 .recover(cause -> caller.hasCredentials() && StoreErrors.isDenied(cause)
                         ? write.apply(new TokenBackend(users.clients(), caller))

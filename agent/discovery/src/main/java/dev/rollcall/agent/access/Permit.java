@@ -1,8 +1,13 @@
 package dev.rollcall.agent.access;
 
 import dev.rollcall.agent.call.Backend;
+import dev.rollcall.agent.call.Caller;
+import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.registry.local.RegistrationRefusedException;
+import dev.rollcall.registry.local.StoreWriter;
 import dev.rollcall.registry.model.InstanceRecord;
 import io.vertx.core.Future;
 import io.vertx.ext.web.RoutingContext;
@@ -102,8 +107,32 @@ public final class Permit {
                 });
     }
 
+    /** Returns the name of the caller, also if it acts as the user of this agent; empty without authentication. */
+    public String userOrAgent() {
+        return user().isEmpty() && gate.isAuthenticationEnabled() ? gate.agentName() : user();
+    }
+
+    /** Returns a writer like {@link #write} that any thread may use. If the store denies both users, the caller is refused. */
+    public StoreWriter writer(String service) {
+        Caller caller = gate.caller(context);
+        return (conditions, operations) -> gate.writeFor(
+                        caller,
+                        backend -> new EtcdKeyValue(new EtcdClient(context.vertx(), backend))
+                                .txn(conditions, operations, List.of()))
+                .recover(cause -> Future.failedFuture(
+                        !StoreErrors.isDenied(cause)
+                                ? cause
+                                : gate.refuse(
+                                        context,
+                                        403,
+                                        userOrAgent(),
+                                        "Permission denied: neither the caller nor the user of this agent may read and write all keys of "
+                                                + service + ": send a token of its owner; 'rollcall auth grant-service "
+                                                + service + "' grants them")));
+    }
+
     /** See {@link Gate#writeFor}. */
     public <T> Future<T> write(Function<Backend, Future<T>> write) {
-        return gate.writeFor(context, write);
+        return gate.writeFor(gate.caller(context), write);
     }
 }

@@ -255,7 +255,7 @@ public final class AgentSessions {
             if (state.failure() == null) {
                 state.services()
                         .forEach(name -> subscriptions.add(
-                                lookup.subscribe(name, (view, reset) -> changed(view, state.services()))));
+                                lookup.observe(name, (view, reset) -> changed(view, state.services()))));
             } else if (state.conclusive() || graceReviews-- <= 0) {
                 fail(state.failure());
             }
@@ -266,7 +266,7 @@ public final class AgentSessions {
             List<Future<ServiceView>> views = services.stream()
                     .map(name -> name.equals(view.name())
                             ? Future.succeededFuture(view)
-                            : lookup.find(name).map(Lookup.Found::view))
+                            : lookup.inspect(name).map(Lookup.Found::view))
                     .toList();
             Future.all(views).onSuccess(all -> {
                 String failure = SessionChecks.of(session, all.list()).failure();

@@ -92,10 +92,12 @@ final class KeyValueMessages {
     private static RequestOp op(KeyValue.Op op) {
         RequestOp.Builder request = RequestOp.newBuilder();
         if (op instanceof KeyValue.Put put) {
+            boolean sameLease = put.lease() == KeyValue.Put.SAME_LEASE;
             request.setRequestPut(PutRequest.newBuilder()
                     .setKey(ByteString.copyFromUtf8(put.key()))
                     .setValue(ByteString.copyFromUtf8(put.value()))
-                    .setLease(put.lease()));
+                    .setIgnoreLease(sameLease)
+                    .setLease(sameLease ? 0 : put.lease()));
         } else if (op instanceof KeyValue.Delete delete) {
             request.setRequestDeleteRange(
                     DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(delete.key())));

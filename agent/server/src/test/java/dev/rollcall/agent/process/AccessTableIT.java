@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.rollcall.agent.process.Callers.Who;
+import dev.rollcall.registry.dns.DerivedLabel;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -196,16 +197,21 @@ class AccessTableIT {
         private void restore() {
             as(Callers.register("payments", "pay-1").replace("register ", "register?replace-existing-checks=true "));
             as("POST /v1/agent/drain {\"undo\":true}");
+            as(Callers.encoded("PUT /v1/catalog/deregister {'Node':'rds'}"));
+            as(Callers.encoded("POST /v1/external {'service':'payments','id':'ext','address':'127.0.0.8','port':80}"));
             as("PUT /v1/agent/maintenance?enable=false");
             as("PUT /v1/agent/service/maintenance/pay-1?enable=false");
             as("PUT /v1/agent/check/warn/pay-1-ttl?note=" + SECRET);
             Await.until(
                     "the history has the instance",
                     () -> as("GET /v1/services/payments/history").contains("pay-1"));
+            Await.until(
+                    "the list of agents has the service",
+                    () -> as("GET /v1/agents").contains("payments"));
         }
 
         private String state() {
-            return as("GET /v1/agent/checks") + as("GET /v1/agent/services");
+            return as("GET /v1/agent/checks") + as("GET /v1/agent/services") + as("GET /v1/external");
         }
 
         String outcome(Row row, Who who, String expected) {
@@ -214,8 +220,10 @@ class AccessTableIT {
             }
             boolean write = !row.request().startsWith("GET ");
             String before = write ? state() : "";
-            HttpResponse<String> response =
-                    callers.send(who, port, row.request().replace("AGENT", name));
+            HttpResponse<String> response = callers.send(
+                    who,
+                    port,
+                    row.request().replace("AGENT", name).replace("INSTANCE", DerivedLabel.ofInstance("pay-1", name)));
             int status = response.statusCode();
             changed = write && !state().equals(before);
             if (status == 401

@@ -14,6 +14,9 @@ record Attributes(JsonObject json) {
     /** Id as registered; unique on its agent. */
     static final String ID = "id";
 
+    /** Metadata of the node of an external service. */
+    static final String NODE_META = "nodeMeta";
+
     static final String REGION = "region";
     static final String TAGGED_ADDRESSES = "taggedAddresses";
     static final String WEIGHTS = "weights";
@@ -34,6 +37,11 @@ record Attributes(JsonObject json) {
 
     String text(String key, String defaultValue) {
         return json.getValue(key) instanceof String text && !text.isEmpty() ? text : defaultValue;
+    }
+
+    JsonObject nodeMeta() {
+        JsonObject meta = object(NODE_META, NONE.json);
+        return meta.isEmpty() || meta.stream().allMatch(pair -> pair.getValue() instanceof String) ? meta : NONE.json;
     }
 
     boolean flag(String key) {

@@ -20,6 +20,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -180,15 +181,16 @@ final class CatalogRoutes {
     }
 
     void nodes(RoutingContext context) {
-        boolean none = hasNodeMeta(context);
+        Predicate<Node> selected = withMeta(context);
         queries.listAll(
                 context,
                 everything(context),
                 NODES,
-                all -> none ? Stream.empty() : nodesByName(all).values().stream(),
+                all -> nodesByName(all).values().stream().filter(selected),
                 all -> TableQueries.read(
                         context,
-                        none ? Future.succeededFuture(List.<Node>of()) : nodes(context, all),
+                        nodes(context, all)
+                                .map(nodes -> nodes.stream().filter(selected).toList()),
                         nodes -> queries.select(
                                 context,
                                 NODES,
@@ -345,13 +347,19 @@ final class CatalogRoutes {
     }
 
     private SortedMap<String, Node> withThisAgent(SortedMap<String, Node> nodes) {
-        nodes.putIfAbsent(agent.name(), new Node(agent.name(), agent.address().get(), agent.datacenter(), 1));
+        nodes.putIfAbsent(
+                agent.name(), new Node(agent.name(), agent.address().get(), agent.datacenter(), 1, new JsonObject()));
         return nodes;
     }
 
     private static Node merged(Node node, Node other) {
         return other.index() > node.index()
-                ? new Node(node.name(), node.address(), node.datacenter(), other.index())
+                ? new Node(
+                        node.name(),
+                        node.address(),
+                        node.datacenter(),
+                        other.index(),
+                        other.meta().isEmpty() ? node.meta() : other.meta())
                 : node;
     }
 
@@ -426,9 +434,19 @@ final class CatalogRoutes {
         return context.request().params().contains("node-meta");
     }
 
-    /** Nodes have no metadata, so a condition on it selects none. */
     private static Predicate<ServiceEntry> nodeMeta(RoutingContext context) {
-        boolean none = hasNodeMeta(context);
-        return entry -> !none;
+        Predicate<Node> selected = withMeta(context);
+        return entry -> selected.test(entry.node());
+    }
+
+    /** Selects the nodes with all pairs {@code key:value} of the parameter {@code node-meta}. */
+    private static Predicate<Node> withMeta(RoutingContext context) {
+        List<String[]> pairs = context.request().params().getAll("node-meta").stream()
+                .map(pair -> pair.split(":", 2))
+                .toList();
+        return node -> pairs.isEmpty()
+                || pairs.stream()
+                        .allMatch(pair -> (pair.length == 2 ? pair[1] : "")
+                                .equals(node.meta().getValue(pair[0])));
     }
 }

@@ -13,6 +13,7 @@ import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.common.ConsulErrors;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.registry.Registry;
+import dev.rollcall.registry.local.ExternalServices;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpMethod;
@@ -50,9 +51,7 @@ public final class ConsulRoutes {
             "agent/reload",
             "agent/token",
             "catalog/connect",
-            "catalog/deregister",
             "catalog/gateway-services",
-            "catalog/register",
             "config",
             "connect",
             "coordinate",
@@ -83,10 +82,17 @@ public final class ConsulRoutes {
     private final ClusterRoutes cluster;
     private final ServiceRoutes services;
     private final RegistrationRoutes registration;
+    private final ExternalRoutes external;
 
     public ConsulRoutes(
-            Registry registry, Catalog catalog, AgentInfo agent, BlockingQueries blockingQueries, Gate gate) {
+            Registry registry,
+            ExternalServices external,
+            Catalog catalog,
+            AgentInfo agent,
+            BlockingQueries blockingQueries,
+            Gate gate) {
         this.gate = gate;
+        this.external = new ExternalRoutes(external, agent.datacenter());
         this.lists = new ListResponses(MAX_LISTS);
         TableQueries queries = new TableQueries(registry.table(), catalog, agent.datacenter(), lists, blockingQueries);
         this.catalog = new CatalogRoutes(registry.table(), catalog, queries, agent);
@@ -129,6 +135,8 @@ public final class ConsulRoutes {
     }
 
     private void mountWrites(Router router) {
+        put(router, "/v1/catalog/register", external::register);
+        put(router, "/v1/catalog/deregister", external::deregister);
         put(router, "/v1/agent/service/register", registration::register);
         put(router, "/v1/agent/service/deregister/:id", registration::deregister);
         put(router, "/v1/agent/service/maintenance/:id", registration::maintenance);

@@ -9,8 +9,9 @@ import java.util.UUID;
  *
  * @param name name of the agent
  * @param index index of the last change
+ * @param meta only the node of an external service has any
  */
-record Node(String name, String address, String datacenter, long index) {
+record Node(String name, String address, String datacenter, long index, JsonObject meta) {
     /** Returns an id that depends only on the name. */
     static String id(String name) {
         return UUID.nameUUIDFromBytes(("rollcall node " + name).getBytes(StandardCharsets.UTF_8))
@@ -24,7 +25,7 @@ record Node(String name, String address, String datacenter, long index) {
                 .put("Address", address)
                 .put("Datacenter", datacenter)
                 .put("TaggedAddresses", taggedAddresses())
-                .put("Meta", new JsonObject())
+                .put("Meta", meta)
                 .put("CreateIndex", index)
                 .put("ModifyIndex", index);
     }

@@ -46,6 +46,10 @@ final class ServiceBody {
         if (weights != null) {
             service.weight(Math.min(MAX_WEIGHT, weights.getInteger("Passing") * ServiceEntry.WEIGHT_UNIT));
         }
+        // For rollcall run: a unit of Consul's weights is too coarse.
+        if (body.number("RollcallWeight") != 0) {
+            service.weight(body.number("RollcallWeight"));
+        }
         List<JsonBody> checks = new ArrayList<>(body.objects("Checks"));
         JsonBody check = new JsonBody(body.object("Check"));
         if (check.isSet()) {

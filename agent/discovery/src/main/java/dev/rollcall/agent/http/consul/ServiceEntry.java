@@ -17,14 +17,16 @@ record ServiceEntry(Instance instance, Attributes attributes, Node node, long in
     static ServiceEntry of(Instance instance, String datacenter, long index) {
         // Agents of earlier releases do not write their address.
         String agentAddress = instance.details().agentAddress();
+        Attributes attributes = Attributes.parse(instance.details().consul());
         return new ServiceEntry(
                 instance,
-                Attributes.parse(instance.details().consul()),
+                attributes,
                 new Node(
                         instance.agent().id(),
                         agentAddress.isEmpty() ? instance.address() : agentAddress,
                         datacenter,
-                        index),
+                        index,
+                        attributes.nodeMeta()),
                 index);
     }
 
@@ -78,7 +80,7 @@ record ServiceEntry(Instance instance, Attributes attributes, Node node, long in
                 .put("Address", node.address())
                 .put("Datacenter", node.datacenter())
                 .put("TaggedAddresses", node.taggedAddresses())
-                .put("NodeMeta", new JsonObject())
+                .put("NodeMeta", node.meta())
                 .put("ServiceKind", "")
                 .put("ServiceID", id())
                 .put("ServiceName", name())

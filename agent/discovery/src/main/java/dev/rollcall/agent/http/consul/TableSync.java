@@ -54,7 +54,7 @@ final class TableSync {
             return Future.succeededFuture();
         }
         Promise<Void> gone = Promise.promise();
-        Subscription subscription = table.subscribe(service, (view, reset) -> {
+        Subscription subscription = table.observe(service, (view, reset) -> {
             if (view.instances().stream().noneMatch(instance -> instance.id().equals(id))) {
                 gone.tryComplete();
             }

@@ -313,8 +313,10 @@ public final class DiscoveryRoutes {
     private EventStream<ServiceView> follow(RoutingContext context, String name, boolean all) {
         admitStream(context);
         EventStream<ServiceView> stream =
-                stream(context, all ? instanceEvents : endpointEvents, () -> isIncomplete(lookup.find(name)));
-        stream.open(name, listener -> lookup.subscribe(name, listener::accept));
+                stream(context, all ? instanceEvents : endpointEvents, () -> isIncomplete(lookup.inspect(name)));
+        stream.open(
+                name,
+                listener -> all ? lookup.observe(name, listener::accept) : lookup.subscribe(name, listener::accept));
         ReadScope scope = ReadScope.of(context);
         scope.recheck(() -> scope.require(name), stream::reset);
         return stream;
@@ -322,7 +324,7 @@ public final class DiscoveryRoutes {
 
     private void lookUp(RoutingContext context, String name, boolean all) {
         ReadScope.of(context)
-                .read(name, () -> lookup.find(name))
+                .read(name, () -> all ? lookup.inspect(name) : lookup.find(name))
                 .compose(found -> filtered(
                                 context,
                                 IncompleteLists.require(found).view(),

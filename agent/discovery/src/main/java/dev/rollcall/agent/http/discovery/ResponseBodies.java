@@ -7,7 +7,6 @@ import dev.rollcall.agent.catalog.PagedList;
 import dev.rollcall.agent.catalog.RegistryCapacity;
 import dev.rollcall.agent.catalog.Selection;
 import dev.rollcall.agent.http.ListResponses;
-import dev.rollcall.registry.check.CheckView;
 import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.model.Instance;
@@ -221,15 +220,7 @@ final class ResponseBodies {
 
     private static JsonObject localService(LocalService service) {
         JsonArray checks = new JsonArray();
-        for (CheckView check : service.checks()) {
-            checks.add(new JsonObject()
-                    .put("type", check.type().text())
-                    .put("target", check.target())
-                    .put("status", check.status().text())
-                    .put("since", check.since().toString())
-                    .put("output", check.output())
-                    .put("problem", check.problem()));
-        }
+        service.checks().forEach(check -> checks.add(check.toJson()));
         JsonObject record = InstanceRecord.encode(service.instance());
         if (!service.addressKnown()) {
             record.putNull("address");

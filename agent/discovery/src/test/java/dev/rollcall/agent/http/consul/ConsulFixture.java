@@ -11,7 +11,9 @@ import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.local.ExternalServices;
 import dev.rollcall.registry.local.LocalServicesOptions;
+import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -102,7 +104,13 @@ final class ConsulFixture implements AutoCloseable {
                 new AgentInfo("n1", "dc1", () -> false, () -> "10.0.0.9", () -> Future.succeededFuture(members));
         server = vertx.createHttpServer();
         Router router = Router.router(vertx);
-        routes = new ConsulRoutes(registry, catalog, agent, blockingQueries, TestGate.of(vertx, backend));
+        routes = new ConsulRoutes(
+                registry,
+                new ExternalServices(new EventLoopExecutor(vertx), store, registry.table()),
+                catalog,
+                agent,
+                blockingQueries,
+                TestGate.of(vertx, backend));
         routes.mountOn(router);
         Await.value(server.requestHandler(router).listen(0, "127.0.0.1"));
         registry.start();

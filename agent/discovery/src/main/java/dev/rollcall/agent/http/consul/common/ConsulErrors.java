@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.consul.common;
 
+import dev.rollcall.agent.access.ChangeFailures;
 import dev.rollcall.agent.catalog.QueryFailures;
 import dev.rollcall.agent.consul.RefusedOperation;
 import dev.rollcall.agent.http.RequestFailures;
@@ -41,7 +42,9 @@ public final class ConsulErrors {
         } else if (cause instanceof NotSavedException) {
             ConsulResponse.error(context, 500, String.valueOf(cause.getMessage()));
         } else if (error == null) {
-            RequestFailures.respond(context, maxBodyBytes, ConsulResponse::error);
+            if (!ChangeFailures.respond(context, ConsulResponse::error)) {
+                RequestFailures.respond(context, maxBodyBytes, ConsulResponse::error);
+            }
         } else if (StoreErrors.isDenied(error)) {
             ConsulResponse.error(context, 403, "Permission denied: " + error.text());
         } else if (error.code() == GrpcStatus.UNAVAILABLE || error.code() == GrpcStatus.DEADLINE_EXCEEDED) {

@@ -1,0 +1,192 @@
+package dev.rollcall.agent.http.discovery;
+
+import dev.rollcall.agent.access.Gate;
+import dev.rollcall.agent.access.ReadScope;
+import dev.rollcall.agent.http.ListResponses;
+import dev.rollcall.agent.http.Problem;
+import dev.rollcall.agent.http.StoreErrors;
+import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.registry.agents.AgentList;
+import dev.rollcall.registry.agents.AgentList.Entry;
+import dev.rollcall.registry.agents.AgentRecord;
+import dev.rollcall.registry.local.Presence;
+import dev.rollcall.registry.model.DnsLabel;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.Router;
+import io.vertx.ext.web.RoutingContext;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Routes that list agents: {@code /v1/agents} and {@code /v1/services/{name}/consumers}. */
+public final class AgentListRoutes {
+    /** Maximum number of lists in memory. Further requests wait for their turn. */
+    public static final int MAX_LISTS = 2;
+
+    private static final int MAX_WAITING = 64;
+    private static final long TIMEOUT_MS = 10_000;
+
+    private final AgentList agents;
+    private final Presence self;
+    private final Supplier<Future<JsonArray>> members;
+    private final BooleanSupplier outdated;
+    private final Gate gate;
+    private final ListResponses responses = new ListResponses(4 * MAX_LISTS);
+    private final Deque<Promise<Void>> waiting = new ArrayDeque<>();
+    private int reading;
+
+    /**
+     * @param members returns the members as {@code /v1/members} does; none if they are those of etcd
+     * @param outdated whether the store has no quorum
+     */
+    public AgentListRoutes(
+            AgentList agents, Presence self, Supplier<Future<JsonArray>> members, BooleanSupplier outdated, Gate gate) {
+        this.agents = agents;
+        this.self = self;
+        this.members = members;
+        this.outdated = outdated;
+        this.gate = gate;
+    }
+
+    public void mountOn(Router router) {
+        DiscoveryRoutes.get(router, gate, "/v1/agents", context -> list(context, null));
+        DiscoveryRoutes.get(router, gate, "/v1/services/:name/consumers", context -> {
+            String name = context.pathParam("name");
+            if (!DnsLabel.isLegal(name)) {
+                throw new RejectedException(400, "'" + name + "' is not a service name");
+            }
+            ReadScope.of(context)
+                    .require(name)
+                    .map(permitted -> {
+                        list(context, name);
+                        return name;
+                    })
+                    .onFailure(context::fail);
+        });
+    }
+
+    private void list(RoutingContext context, @Nullable String service) {
+        Context loop = context.vertx().getOrCreateContext();
+        turn().onSuccess(admitted -> loop.runOnContext(task -> read(service)
+                .compose(all -> readable(context, all))
+                .onComplete(ended -> endTurn())
+                .onComplete(
+                        all -> send(context, all),
+                        cause -> StoreErrors.problem("the list of agents is not available", cause)
+                                .send(context))));
+    }
+
+    private synchronized Future<Void> turn() {
+        if (reading < MAX_LISTS) {
+            reading++;
+            return Future.succeededFuture();
+        }
+        if (waiting.size() >= MAX_WAITING) {
+            throw new RejectedException(503, "too many requests for the list of agents: try again");
+        }
+        waiting.add(Promise.promise());
+        return waiting.getLast().future();
+    }
+
+    private synchronized void endTurn() {
+        if (waiting.isEmpty()) {
+            reading--;
+        } else {
+            waiting.remove().complete();
+        }
+    }
+
+    private Future<List<Entry>> read(@Nullable String service) {
+        Future<JsonArray> known = members.get().otherwise(new JsonArray());
+        return agents.read(service, outdated.getAsBoolean())
+                .timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                .compose(stored -> self.current()
+                        .compose(own -> known.map(rows -> withMembers(stored, own, rows, service == null))));
+    }
+
+    /**
+     * Takes the roles from the member list.
+     *
+     * @param complete whether to add members without a record: voters write none before the first instance, or in an earlier release
+     */
+    private static List<Entry> withMembers(List<Entry> stored, AgentRecord own, JsonArray rows, boolean complete) {
+        Map<String, JsonObject> byName = new TreeMap<>();
+        rows.forEach(row -> byName.put(((JsonObject) row).getString("name"), (JsonObject) row));
+        List<Entry> all = new ArrayList<>(stored);
+        if (complete) {
+            if (all.stream()
+                    .noneMatch(entry -> entry.alive() && entry.agent().id().equals(own.id()))) {
+                all.removeIf(entry -> entry.agent().id().equals(own.id()));
+                all.add(new Entry(own, true));
+            }
+            byName.forEach((name, row) -> {
+                if (!name.isEmpty()
+                        && all.stream().noneMatch(entry -> entry.agent().id().equals(name))) {
+                    all.add(ofMember(name, row));
+                }
+            });
+            all.sort(Comparator.comparing(entry -> entry.agent().id()));
+        }
+        all.replaceAll(entry -> {
+            AgentRecord agent = entry.agent();
+            JsonObject member = byName.get(agent.id());
+            String role = member != null ? member.getString("role") : rows.isEmpty() ? agent.role() : "client";
+            return new Entry(agent.shown(role, agent.services()), entry.alive());
+        });
+        return all;
+    }
+
+    private static Entry ofMember(String name, JsonObject row) {
+        JsonArray urls = row.getJsonArray("peerUrls");
+        String address = urls.isEmpty() ? "" : urls.getString(0).replaceAll("^.*://\\[?|\\]?:\\d+/?$", "");
+        return new Entry(
+                new AgentRecord(name, address, "", "", "", null, List.of(), 0, List.of(), false, null),
+                row.getValue("term") != null);
+    }
+
+    private static Future<List<Entry>> readable(RoutingContext context, List<Entry> all) {
+        ReadScope scope = ReadScope.of(context);
+        if (scope.isOpen()) {
+            return Future.succeededFuture(all);
+        }
+        List<String> names = all.stream()
+                .flatMap(entry -> entry.agent().services().stream())
+                .distinct()
+                .toList();
+        return scope.filter(names, Function.identity())
+                .map(Set::copyOf)
+                .map(allowed -> all.stream()
+                        .map(entry -> new Entry(
+                                entry.agent()
+                                        .shown(
+                                                entry.agent().role(),
+                                                entry.agent().services().stream()
+                                                        .filter(allowed::contains)
+                                                        .toList()),
+                                entry.alive()))
+                        .toList());
+    }
+
+    private void send(RoutingContext context, List<Entry> all) {
+        DiscoveryRoutes.jsonHead(context);
+        if (!responses.send(
+                context,
+                new ListBody<>(JsonObject.of("count", all.size()), "agents", all, Entry::toJson).parts("", ""))) {
+            Problem.send(context, 503, "too many lists of agents are being sent: try again");
+        }
+    }
+}

@@ -1,0 +1,268 @@
+package dev.rollcall.agent.http.discovery;
+
+import dev.rollcall.agent.access.ChangeFailures;
+import dev.rollcall.agent.access.Gate;
+import dev.rollcall.agent.access.Permit;
+import dev.rollcall.agent.access.ReadScope;
+import dev.rollcall.agent.http.AllowedMethods;
+import dev.rollcall.agent.http.CrossOriginFilter;
+import dev.rollcall.agent.http.Parameters;
+import dev.rollcall.agent.http.Problem;
+import dev.rollcall.agent.http.RequestFailures;
+import dev.rollcall.agent.http.body.BodyMemory;
+import dev.rollcall.agent.http.body.BodyReader;
+import dev.rollcall.registry.local.ExternalService;
+import dev.rollcall.registry.local.ExternalServices;
+import dev.rollcall.registry.local.InstanceRequests;
+import dev.rollcall.registry.local.LocalServices;
+import dev.rollcall.registry.model.CheckAction;
+import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.DnsLabel;
+import dev.rollcall.registry.model.InstanceOverride;
+import dev.rollcall.registry.model.InstanceOverride.Part;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceDefinition;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.Route;
+import io.vertx.ext.web.Router;
+import io.vertx.ext.web.RoutingContext;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Routes that change any instance and register external services: {@code /v1/services/{name}/instances/{id}} and {@code /v1/external}. */
+public final class InstanceRoutes {
+    private static final int MAX_BODY_BYTES = 64 << 10;
+    private static final String INSTANCE = "/v1/services/:name/instances/:id";
+    private static final Duration MAX_DURATION = Duration.ofDays(3_650);
+
+    private static final List<String> OVERRIDE_FIELDS = List.of("drain", "weight", "tags", "reason", "until", "for");
+    private static final List<String> SERVICE_FIELDS =
+            List.of("service", "id", "address", "port", "zone", "tags", "meta", "weight", "checks");
+    private static final List<String> CHECK_FIELDS = List.of("target", "interval", "timeout");
+
+    private final InstanceRequests requests;
+    private final ExternalServices external;
+    private final String agent;
+    private final Duration drainDelay;
+    private final Gate gate;
+    private final BodyReader bodies =
+            new BodyReader(new BodyMemory(Runtime.getRuntime().maxMemory() / 64), MAX_BODY_BYTES);
+
+    /**
+     * @param agent name of this agent
+     * @param drainDelay how long a request with {@code wait} waits after the change
+     */
+    public InstanceRoutes(
+            InstanceRequests requests, ExternalServices external, String agent, Duration drainDelay, Gate gate) {
+        this.drainDelay = drainDelay;
+        this.requests = requests;
+        this.external = external;
+        this.agent = agent;
+        this.gate = gate;
+    }
+
+    public void mountOn(Router router) {
+        write(router.post(INSTANCE + "/override"), withBody(OVERRIDE_FIELDS, this::override));
+        write(
+                router.delete(INSTANCE + "/override"),
+                context -> override(context, InstanceOverride.NONE, Set.of(Part.values())));
+        router.route(INSTANCE + "/override").handler(AllowedMethods.refuse("POST, DELETE", Problem::send));
+        write(router.get(INSTANCE + "/checks"), this::checks);
+        router.route(INSTANCE + "/checks").handler(AllowedMethods.refuse("GET", Problem::send));
+
+        write(router.post("/v1/external"), withBody(SERVICE_FIELDS, this::register));
+        gate.guardLookups(router.get("/v1/external").method(HttpMethod.HEAD).failureHandler(InstanceRoutes::fail))
+                .handler(this::list);
+        router.route("/v1/external").handler(AllowedMethods.refuse("GET, HEAD, POST", Problem::send));
+        write(router.delete("/v1/external/:name/:id"), this::deregister);
+        router.route("/v1/external/:name/:id").handler(AllowedMethods.refuse("DELETE", Problem::send));
+    }
+
+    private void write(Route route, Function<RoutingContext, Future<JsonObject>> handler) {
+        route.failureHandler(InstanceRoutes::fail)
+                .handler(new CrossOriginFilter(Problem::send))
+                .handler(gate::identifyWriter)
+                .handler(context ->
+                        handler.apply(context).onComplete(body -> DiscoveryRoutes.json(context, body), context::fail));
+    }
+
+    /** The body counts towards the limit of all bodies until its request has ended. */
+    private Function<RoutingContext, Future<JsonObject>> withBody(
+            List<String> fields, BiFunction<RoutingContext, RequestBody, Future<JsonObject>> handler) {
+        return context -> bodies.read(
+                context,
+                body -> Future.succeededFuture(body)
+                        .compose(bytes -> handler.apply(context, RequestBody.parse(Buffer.buffer(bytes), fields))));
+    }
+
+    private Future<JsonObject> override(RoutingContext context, RequestBody body) {
+        Set<Part> ended = new HashSet<>();
+        Map<Part, InstanceOverride.Origin> parts = new HashMap<>();
+        Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
+        String reason = body.text("reason");
+        for (Part part : Part.values()) {
+            boolean drain = part == Part.DRAIN;
+            if (drain ? body.flag(part.text()) : body.has(part.text())) {
+                parts.put(
+                        part,
+                        new InstanceOverride.Origin(
+                                drain && reason.isBlank() ? LocalServices.DEFAULT_MAINTENANCE : reason,
+                                Permit.of(context).userOrAgent(),
+                                agent,
+                                now,
+                                until(body, now)));
+            } else if (body.has(part.text()) || body.isNull(part.text())) {
+                ended.add(part);
+            }
+        }
+        if (parts.isEmpty() && (ended.isEmpty() || body.has("until") || body.has("for"))) {
+            throw RequestBody.invalid(
+                    "nothing is set: send \"drain\":true, a weight or tags; false and null end them at once");
+        }
+        List<String> tags = body.list("tags", String.class, "a list of texts").stream()
+                .distinct()
+                .toList();
+        return override(context, new InstanceOverride(parts, body.number("weight", 0), tags), ended);
+    }
+
+    private static @Nullable Instant until(RequestBody body, Instant now) {
+        if (body.has("for") == body.has("until")) {
+            if (body.has("for")) {
+                throw RequestBody.invalid("send either for or until");
+            }
+            return null;
+        }
+        Instant until;
+        try {
+            until = body.has("for")
+                    ? now.plus(body.duration("for", Duration.ZERO))
+                    : OffsetDateTime.parse(body.text("until")).toInstant();
+        } catch (DateTimeParseException malformed) {
+            throw RequestBody.invalid("until has to be a time with its offset, such as 2030-01-31T18:00:00Z");
+        }
+        if (!until.isAfter(now) || until.isAfter(now.plus(MAX_DURATION))) {
+            throw RequestBody.invalid(
+                    "the end " + until + " has to be in the next ten years; the time of this agent is " + now);
+        }
+        return until;
+    }
+
+    private Future<JsonObject> override(RoutingContext context, InstanceOverride set, Set<Part> ended) {
+        Permit permit = Permit.of(context);
+        boolean wait = Parameters.exactFlag(context, "wait");
+        return forInstance(
+                        context,
+                        (service, id) -> requests.override(
+                                service, id, set, ended, permit.userOrAgent(), permit.writer(service)))
+                .compose(changed -> wait && !drainDelay.isZero()
+                        ? context.vertx().timer(drainDelay.toMillis()).map(changed)
+                        : Future.succeededFuture(changed))
+                .map(InstanceRecord::encode);
+    }
+
+    private Future<JsonObject> checks(RoutingContext context) {
+        return forInstance(
+                        context,
+                        (service, id) ->
+                                requests.checks(service, id, Permit.of(context).writer(service)))
+                .map(checks -> JsonObject.of("checks", checks));
+    }
+
+    private static <T> Future<T> forInstance(RoutingContext context, BiFunction<String, String, Future<T>> action) {
+        String service = context.pathParam("name");
+        String id = context.pathParam("id");
+        DnsLabel.require("service name", service);
+        DnsLabel.require("service id", id);
+        return Permit.of(context).require(List.of(service)).compose(owner -> action.apply(service, id));
+    }
+
+    private Future<JsonObject> register(RoutingContext context, RequestBody body) {
+        if (!body.has("service") || !body.has("address") || body.number("port", 0) == 0) {
+            throw RequestBody.invalid("service, address and a port from 1 to 65535 are required");
+        }
+        ServiceDefinition.Builder definition = ServiceDefinition.named(body.text("service"))
+                .id(body.has("id") ? body.text("id") : null)
+                .address(body.text("address"))
+                .port(body.number("port", 0))
+                .withoutPortCheck()
+                .zone(body.text("zone"))
+                .weight(body.number("weight", ServiceDefinition.DEFAULT_WEIGHT));
+        body.list("tags", String.class, "a list of texts").stream().distinct().forEach(definition::tag);
+        body.texts("meta").forEach(definition::meta);
+        for (JsonObject json : body.list("checks", JsonObject.class, "a list of objects")) {
+            definition.check(check(new RequestBody(json, CHECK_FIELDS)));
+        }
+
+        Permit permit = Permit.of(context);
+        ExternalService service =
+                new ExternalService(definition.build(), ExternalService.DEFAULT_NODE, "", permit.userOrAgent());
+        return permit.require(List.of(service.service()))
+                .compose(owner -> external.register(
+                        service.service(), service.id(), earlier -> service, permit.writer(service.service())))
+                .map(InstanceRecord::encode);
+    }
+
+    private static CheckDefinition check(RequestBody check) {
+        String target = check.text("target");
+        if (!target.contains("://")) {
+            throw RequestBody.invalid(
+                    "the check of an external service is a URL with http, https, tcp, tls, grpc or grpcs;"
+                            + " commands and TTLs are refused, because any voter may run the check");
+        }
+        return CheckDefinition.of(CheckAction.parse(target))
+                .interval(check.duration("interval", CheckDefinition.DEFAULT_INTERVAL))
+                .timeout(check.duration("timeout", CheckDefinition.DEFAULT_TIMEOUT))
+                .build();
+    }
+
+    private Future<JsonObject> deregister(RoutingContext context) {
+        Permit permit = Permit.of(context);
+        return forInstance(
+                context,
+                (service, id) -> external.deregister(service, id, permit.userOrAgent(), permit.writer(service))
+                        .map(JsonObject.of("service", service, "id", id)));
+    }
+
+    private void list(RoutingContext context) {
+        String service = context.request().getParam("service");
+        external.list(one -> service == null || one.service().equals(service))
+                .compose(all -> ReadScope.of(context).filter(all, ExternalServices.Entry::service))
+                .map(readable -> readable.stream()
+                        .map(one -> JsonObject.of(
+                                "service",
+                                one.service(),
+                                "id",
+                                one.id(),
+                                "address",
+                                one.address(),
+                                "port",
+                                one.port(),
+                                "node",
+                                one.node()))
+                        .toList())
+                .onComplete(
+                        list -> DiscoveryRoutes.json(context, JsonObject.of("instances", new JsonArray(list))),
+                        context::fail);
+    }
+
+    private static void fail(RoutingContext context) {
+        if (!ChangeFailures.respond(context, Problem::send)) {
+            RequestFailures.respond(context, MAX_BODY_BYTES, Problem::send);
+        }
+    }
+}

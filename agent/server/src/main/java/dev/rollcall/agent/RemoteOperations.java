@@ -1,0 +1,143 @@
+package dev.rollcall.agent;
+
+import dev.rollcall.agent.access.Gate;
+import dev.rollcall.agent.base.Version;
+import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.config.ConfiguredRole;
+import dev.rollcall.agent.http.discovery.AgentListRoutes;
+import dev.rollcall.agent.http.discovery.InstanceRoutes;
+import dev.rollcall.agent.metrics.Metrics;
+import dev.rollcall.registry.Registry;
+import dev.rollcall.registry.agents.AgentList;
+import dev.rollcall.registry.agents.AgentRecord;
+import dev.rollcall.registry.agents.VanishedAgents;
+import dev.rollcall.registry.history.History;
+import dev.rollcall.registry.local.ExternalChecker;
+import dev.rollcall.registry.local.ExternalServices;
+import dev.rollcall.registry.local.InstanceRequests;
+import dev.rollcall.registry.local.Presence;
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.table.EndpointTable;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.json.JsonArray;
+import io.vertx.ext.web.Router;
+import java.util.function.Supplier;
+
+/**
+ * Connects the parts with which any agent sees and changes the others: external services, overrides and the list of agents. The
+ * agent that records the history also checks the external services and notes which agents have vanished.
+ */
+final class RemoteOperations {
+    /** Share of the heap for one list of agents, and for the elected agent's view of them. */
+    private static final int HEAP_DIVISOR = 16;
+
+    private final AgentConfig config;
+    private final AgentRole role;
+    private final History history;
+    private final KeyValue reader;
+    private final ExternalServices external;
+    private final Presence presence;
+    private final InstanceRoutes instanceRoutes;
+    private final AgentListRoutes agentRoutes;
+
+    /**
+     * The views of the store that an agent has.
+     *
+     * @param own as the user of the agent
+     * @param reader as the user that reads the services
+     * @param members returns the members as {@code /v1/members} does
+     */
+    record Stores(KeyValue own, KeyValue reader, Supplier<Future<JsonArray>> members) {}
+
+    RemoteOperations(
+            Vertx vertx,
+            AgentConfig config,
+            AgentRole role,
+            Registry registry,
+            History history,
+            Stores stores,
+            Gate gate,
+            Metrics metrics) {
+        this.config = config;
+        this.role = role;
+        this.history = history;
+        this.reader = stores.reader();
+        EventLoopExecutor loop = new EventLoopExecutor(vertx);
+        EndpointTable table = registry.table();
+        long maxBytes = Runtime.getRuntime().maxMemory() / HEAP_DIVISOR;
+        this.external = new ExternalServices(loop, reader, table);
+        ExternalChecker checker = new ExternalChecker(registry.services(), external);
+        VanishedAgents agents = new VanishedAgents(loop, stores.own(), maxBytes);
+        history.whileRecorder(checker::start, checker::stop);
+        history.whileRecorder(elected -> agents.start(), agents::stop);
+        AgentConfig.Credentials user = config.auth().agent();
+        this.presence = new Presence(
+                registry.services(),
+                table,
+                new Presence.Self(
+                        user == null ? "" : user.user(),
+                        config.discovery().zone(),
+                        Version.ROLLCALL,
+                        () -> role.holdsStore() ? "voter" : "client"));
+        this.instanceRoutes = new InstanceRoutes(
+                new InstanceRequests(loop, reader, registry.services(), table),
+                external,
+                config.identity().agentId(),
+                config.discovery().drainDelay(),
+                gate);
+        this.agentRoutes = new AgentListRoutes(
+                new AgentList(reader, loop::currentTimeMillis, maxBytes),
+                presence,
+                () -> membersAreAgents()
+                        .compose(yes -> yes ? stores.members().get() : Future.succeededFuture(new JsonArray())),
+                table::isOutdated,
+                gate);
+        metrics.gauge(
+                "rollcall_agents_alive",
+                "Agents that renew their lease; 0 unless this agent records the history.",
+                agents::alive);
+        metrics.gauge(
+                "rollcall_agents_vanished",
+                "Agents that have ended without a shutdown in the last hour; 0 unless this agent records the history.",
+                agents::vanished);
+        metrics.gauge(
+                "rollcall_external_services_unchecked",
+                "Definitions of external services that are invalid or exceed a limit; 0 unless this agent records the history.",
+                checker::leftOut);
+    }
+
+    /** Only Rollcall's store has an id; the members of etcd are no agents. */
+    private Future<Boolean> membersAreAgents() {
+        KeyValue.Range none = new KeyValue.Range(AgentRecord.PREFIX, AgentRecord.PREFIX + '\0', 1, true, 0, true);
+        return role.holdsStore()
+                ? Future.succeededFuture(true)
+                : reader.sample(none, 0).map(sample -> sample.storeId() != 0);
+    }
+
+    ExternalServices external() {
+        return external;
+    }
+
+    void mountOn(Router router) {
+        instanceRoutes.mountOn(router);
+        agentRoutes.mountOn(router);
+    }
+
+    /** A cluster without services and client agents has no keys of its own. Until then, the member list names its agents. */
+    void start(EndpointTable table) {
+        history.firstInstance().onSuccess(found -> presence.start());
+        if (config.identity().role() != ConfiguredRole.VOTER) {
+            table.ready().onSuccess(ready -> {
+                if (!role.holdsStore()) {
+                    presence.start();
+                }
+            });
+        }
+    }
+
+    Future<Void> stop() {
+        return presence.stop();
+    }
+}

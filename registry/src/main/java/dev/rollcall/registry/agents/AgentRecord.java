@@ -1,0 +1,142 @@
+package dev.rollcall.registry.agents;
+
+import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.DnsLabel;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.JsonSize;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.List;
+import org.apiguardian.api.API;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What one run of an agent says about itself, in the key {@code rollcall/agents/<user>/<id>/<start>}. That key has no lease, so
+ * that it outlasts a crash. A second one with {@link #ALIVE} appended has the agent's lease.
+ *
+ * @param address empty while it is unknown
+ * @param role voter, learner or client
+ * @param started null for a member that has written no record
+ * @param services the names of its services
+ * @param uses the services that its clients have used in the last hour
+ * @param usesMore whether {@code uses} has reached its limit
+ * @param vanished when its lease was found to have expired; null before
+ */
+@API(status = API.Status.INTERNAL)
+public record AgentRecord(
+        String id,
+        String address,
+        String role,
+        String zone,
+        String version,
+        @Nullable Instant started,
+        List<String> services,
+        int instances,
+        List<String> uses,
+        boolean usesMore,
+        @Nullable Instant vanished) {
+    public static final String PREFIX = "rollcall/agents/";
+    public static final String ALIVE = "/alive";
+
+    /** Maximum number of {@link #services}, and of {@link #uses}. */
+    public static final int MAX_NAMES = 1_000;
+
+    /** How long an agent that has vanished stays listed. */
+    public static final Duration VANISHED_FOR = Duration.ofHours(1);
+
+    private static final int MAX_CHARACTERS = 160 << 10;
+
+    /**
+     * Returns the prefix that the agents of a user write.
+     *
+     * @param user empty for none
+     */
+    public static String prefixOf(String user) {
+        return PREFIX + (user.isEmpty() ? "-" : URLEncoder.encode(user, StandardCharsets.UTF_8)) + "/";
+    }
+
+    /** Returns the key of a run of an agent. Each run has its own, so that two agents with one name do not compete. */
+    public static String key(String user, AgentIdentity agent) {
+        return prefixOf(user) + URLEncoder.encode(agent.id(), StandardCharsets.UTF_8) + "/" + agent.epoch();
+    }
+
+    /** Returns the part of a key that all runs of an agent share. */
+    static String agentOf(String key) {
+        return key.substring(0, key.lastIndexOf('/') + 1);
+    }
+
+    public String encode() {
+        return toJson().put("uses", new JsonArray(uses))
+                .put("usesMore", usesMore)
+                .encode();
+    }
+
+    /** Returns the record without its uses. */
+    public JsonObject toJson() {
+        JsonObject json = new JsonObject()
+                .put("id", id)
+                .put("address", address)
+                .put("role", role)
+                .put("zone", zone)
+                .put("version", version)
+                .put("started", started == null ? null : started.toString())
+                .put("services", new JsonArray(services))
+                .put("instances", instances);
+        return vanished == null ? json : json.put("vanished", vanished.toString());
+    }
+
+    /** Returns null if a value is no record. Any client of the store may have written it. */
+    static @Nullable AgentRecord decode(String value) {
+        if (value.length() > MAX_CHARACTERS) {
+            return null;
+        }
+        try {
+            JsonSize.require("it", value);
+            JsonObject json = new JsonObject(value);
+            return new AgentRecord(
+                    new AgentIdentity(json.getString("id"), 0).id(),
+                    text(json, "address"),
+                    text(json, "role"),
+                    text(json, "zone"),
+                    text(json, "version"),
+                    Instant.parse(json.getString("started")),
+                    names(json, "services"),
+                    json.getInteger("instances"),
+                    names(json, "uses"),
+                    json.getBoolean("usesMore", false),
+                    json.containsKey("vanished") ? Instant.parse(json.getString("vanished")) : null);
+        } catch (DecodeException
+                | ClassCastException
+                | NullPointerException
+                | DateTimeParseException
+                | InvalidServiceException malformed) {
+            // JsonObject reports nulls and values of the wrong type with these exceptions.
+            return null;
+        }
+    }
+
+    private static String text(JsonObject json, String field) {
+        String text = json.getString(field, "");
+        return text.substring(0, Math.min(text.length(), 512));
+    }
+
+    private static List<String> names(JsonObject json, String field) {
+        return json.getJsonArray(field, new JsonArray()).stream()
+                .map(String::valueOf)
+                .filter(DnsLabel::isLegal)
+                .limit(MAX_NAMES)
+                .toList();
+    }
+
+    /** Returns the record with other values of what a reader decides, and without its uses. */
+    public AgentRecord shown(String newRole, List<String> readable) {
+        return new AgentRecord(
+                id, address, newRole, zone, version, started, readable, instances, List.of(), usesMore, vanished);
+    }
+}

@@ -1,0 +1,269 @@
+package dev.rollcall.registry.agents;
+
+import dev.rollcall.net.store.KeyMirror;
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.mirror.StoreSource;
+import dev.rollcall.registry.model.Footprint;
+import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValue.Change;
+import dev.rollcall.registry.port.KeyValue.Compare;
+import dev.rollcall.registry.port.KeyValue.Delete;
+import dev.rollcall.registry.port.KeyValue.Get;
+import dev.rollcall.registry.port.KeyValue.Op;
+import dev.rollcall.registry.port.KeyValue.Pair;
+import dev.rollcall.registry.port.KeyValue.Put;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.apiguardian.api.API;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Follows the keys of all agents while this one is elected. When the lease of an agent has expired, it adds the time to its
+ * record, and deletes that after an hour, or when the agent runs again. Thread-safe.
+ */
+@API(status = API.Status.INTERNAL)
+public final class VanishedAgents {
+    /** Maximum number of vanished agents that stay listed. */
+    public static final int MAX_VANISHED = 10_000;
+
+    private static final long CALL_TIMEOUT_MS = 5_000;
+    private static final long SWEEP_MS = 60_000;
+
+    /** Agents that have lost their lease in an outage get some time to return without a write for each. */
+    private static final long DELAY_MS = 1_000;
+
+    private static final int RUN_BYTES = 120;
+
+    private final EventLoopExecutor loop;
+    private final KeyValue store;
+    private final long maxBytes;
+
+    /** By key of the record. */
+    private final NavigableMap<String, Run> runs = new TreeMap<>();
+
+    private @Nullable KeyMirror<Change> mirror;
+    private long bytes;
+    private long timer = -1;
+    private boolean due;
+    private boolean listing;
+    private boolean sweeping;
+    private volatile int alive;
+    private volatile int vanished;
+
+    private static final class Run {
+        boolean alive;
+
+        /** Of the record; 0 if there is none. */
+        long revision;
+
+        /** 0 until the time is in the record. */
+        long vanishedMs;
+    }
+
+    /** @param maxBytes limit of the memory; further agents are not followed */
+    public VanishedAgents(EventLoopExecutor loop, KeyValue store, long maxBytes) {
+        this.loop = loop;
+        this.store = store;
+        this.maxBytes = maxBytes;
+    }
+
+    public void start() {
+        loop.run(() -> {
+            close();
+            mirror = KeyMirror.ofRange(
+                    loop,
+                    StoreSource.ofPrefix(store, AgentRecord.PREFIX),
+                    (revision, changes) -> apply(changes),
+                    Listed::new);
+            mirror.start();
+        });
+    }
+
+    public void stop() {
+        loop.run(this::close);
+    }
+
+    /** Returns the number of agents with a lease; 0 unless this agent is elected. */
+    public int alive() {
+        return alive;
+    }
+
+    /** Returns the number of agents that have vanished in the last hour; 0 unless this agent is elected. */
+    public int vanished() {
+        return vanished;
+    }
+
+    private void close() {
+        if (mirror != null) {
+            mirror.close();
+            mirror = null;
+        }
+        clear();
+        alive = 0;
+        vanished = 0;
+    }
+
+    private void clear() {
+        loop.cancel(timer);
+        due = false;
+        runs.clear();
+        bytes = 0;
+    }
+
+    /** No sweep runs during a list, which may end a page between the two keys of an agent. */
+    private final class Listed implements KeyMirror.Load<Change> {
+        Listed() {
+            clear();
+            listing = true;
+        }
+
+        @Override
+        public void add(List<Change> page) {
+            page.forEach(VanishedAgents.this::apply);
+        }
+
+        @Override
+        public void complete(long revision) {
+            listing = false;
+            sweepSoon();
+        }
+    }
+
+    private void apply(List<Change> changes) {
+        changes.forEach(this::apply);
+        sweepSoon();
+    }
+
+    private void apply(Change change) {
+        Pair pair = change.pair();
+        boolean isLease = pair.key().endsWith(AgentRecord.ALIVE);
+        String key = isLease ? pair.key().substring(0, pair.key().length() - AgentRecord.ALIVE.length()) : pair.key();
+        Run run = runs.get(key);
+        if (run == null) {
+            // A record that is followed without its lease would count as vanished.
+            if (change.deleted() || isLease || bytes > maxBytes) {
+                return;
+            }
+            run = new Run();
+            runs.put(key, run);
+            bytes += RUN_BYTES + Footprint.of(key);
+        }
+        if (isLease) {
+            run.alive = !change.deleted();
+        } else if (change.deleted()) {
+            runs.remove(key);
+            bytes -= RUN_BYTES + Footprint.of(key);
+        } else {
+            AgentRecord agent = AgentRecord.decode(pair.value());
+            Instant since = agent == null ? null : agent.vanished();
+            run.revision = pair.modRevision();
+            run.vanishedMs = since == null ? 0 : millis(since);
+        }
+    }
+
+    /** Limits a time that any client of the store may have written. */
+    private long millis(Instant time) {
+        return time.isAfter(now()) ? loop.currentTimeMillis() : time.isAfter(Instant.EPOCH) ? time.toEpochMilli() : 1;
+    }
+
+    private Instant now() {
+        return Instant.ofEpochMilli(loop.currentTimeMillis());
+    }
+
+    private void sweepSoon() {
+        if (!due) {
+            due = true;
+            loop.cancel(timer);
+            timer = loop.after(DELAY_MS, this::sweep);
+        }
+    }
+
+    private void sweep() {
+        due = false;
+        if (listing || mirror == null) {
+            return;
+        }
+        Set<String> running = new HashSet<>();
+        runs.forEach((key, run) -> {
+            if (run.alive) {
+                running.add(AgentRecord.agentOf(key));
+            }
+        });
+        long oldestMs = loop.currentTimeMillis() - AgentRecord.VANISHED_FOR.toMillis();
+        Set<String> listed = new HashSet<>();
+        Deque<Supplier<Future<?>>> writes = new ArrayDeque<>();
+        // The last run of an agent comes first.
+        runs.descendingMap().forEach((key, run) -> {
+            if (run.alive) {
+                return;
+            }
+            String agent = AgentRecord.agentOf(key);
+            long revision = run.revision;
+            boolean ended = run.vanishedMs != 0 && run.vanishedMs < oldestMs;
+            if (ended || running.contains(agent) || listed.size() >= MAX_VANISHED || !listed.add(agent)) {
+                writes.add(() -> writeIfVanished(key, revision, new Delete(key)));
+            } else if (run.vanishedMs == 0) {
+                writes.add(() -> stamp(key));
+            }
+        });
+        alive = running.size();
+        vanished = listed.size();
+        timer = loop.after(SWEEP_MS, this::sweep);
+        if (!sweeping) {
+            sweeping = true;
+            writeNext(writes);
+        }
+    }
+
+    /** One write at a time. Each causes an event, and so another sweep. */
+    private void writeNext(Deque<Supplier<Future<?>>> writes) {
+        if (writes.isEmpty() || mirror == null) {
+            sweeping = false;
+            return;
+        }
+        loop.withTimeout(CALL_TIMEOUT_MS, writes.remove().get()).onComplete(result -> {
+            if (result.failed()) {
+                writes.clear();
+            }
+            writeNext(writes);
+        });
+    }
+
+    private Future<?> stamp(String key) {
+        String time = now().toString();
+        return store.txn(List.of(), List.of(new Get(key)), List.of()).compose(read -> {
+            Pair pair = read.found().isEmpty() ? null : read.found().get(0);
+            AgentRecord agent = pair == null ? null : AgentRecord.decode(pair.value());
+            if (pair == null || (agent != null && agent.vanished() != null)) {
+                return Future.succeededFuture();
+            }
+            return writeIfVanished(
+                    key,
+                    pair.modRevision(),
+                    agent == null
+                            ? new Delete(key)
+                            : new Put(
+                                    key,
+                                    new JsonObject(pair.value())
+                                            .put("vanished", time)
+                                            .encode(),
+                                    0));
+        });
+    }
+
+    private Future<KeyValue.TxnResult> writeIfVanished(String key, long revision, Op write) {
+        return store.txn(
+                List.of(new Compare(key, revision), new Compare(key + AgentRecord.ALIVE, 0)),
+                List.of(write),
+                List.of());
+    }
+}

@@ -1,0 +1,181 @@
+package dev.rollcall.registry.local;
+
+import dev.rollcall.net.text.PlainText;
+import dev.rollcall.registry.check.HealthChecks;
+import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.CheckAction;
+import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.CheckSummary;
+import dev.rollcall.registry.model.CheckTls;
+import dev.rollcall.registry.model.HostPort;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceDetails;
+import dev.rollcall.registry.model.InstanceOverride;
+import dev.rollcall.registry.model.InstanceUsers;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.port.KeyValue;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonObject;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.apiguardian.api.API;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The definition of a service without an agent, as the key {@code rollcall/external/<service>/<id>} has it. A TTL check stands
+ * for a status that is set with the definition.
+ *
+ * @param definition has an id and an address
+ * @param node in place of the name of an agent
+ * @param nodeAddress empty if it is that of the service
+ * @param user who has registered it; empty without authentication
+ */
+@API(status = API.Status.INTERNAL)
+public record ExternalService(ServiceDefinition definition, String node, String nodeAddress, String user) {
+    public static final String PREFIX = "rollcall/external/";
+
+    /** The node of services that were registered without one. */
+    public static final String DEFAULT_NODE = "external";
+
+    /** The action of a check whose status is its initial one, and whose output is its notes. */
+    public static final CheckAction FIXED_STATUS = new CheckAction.Ttl(Duration.ofDays(3_650));
+
+    /** Maximum number of external instances in a cluster. */
+    public static final int MAX = 1_000;
+
+    private static final int MAX_CHARACTERS = 32 << 10;
+    private static final int MAX_CHECKS = 8;
+
+    /** One agent runs the checks of all teams. */
+    private static final Duration MIN_INTERVAL = Duration.ofMillis(100);
+
+    private static final Pattern SECRET_HEADER =
+            Pattern.compile("auth|cookie|token|key|secret", Pattern.CASE_INSENSITIVE);
+
+    /** @throws InvalidServiceException if a check cannot run on any agent, or would store a secret */
+    public ExternalService {
+        if (definition.address() == null) {
+            throw new InvalidServiceException("an external service needs an address");
+        }
+        definition = definition.at(definition.address());
+        node = new AgentIdentity(node, 0).id();
+        nodeAddress = nodeAddress.isEmpty() ? "" : HostPort.requireHost("node address", nodeAddress);
+        user = InstanceUsers.truncated(user);
+        if (definition.checks().size() > MAX_CHECKS) {
+            throw new InvalidServiceException("an external service has at most " + MAX_CHECKS + " checks");
+        }
+        definition.checks().forEach(ExternalService::requireAllowed);
+    }
+
+    private static void requireAllowed(CheckDefinition check) {
+        CheckAction action = check.action();
+        CheckTls tls = action.tls();
+        String problem = null;
+        if (action instanceof CheckAction.Command) {
+            problem = "cannot run a command, because any voter may run it";
+        } else if (action instanceof CheckAction.Ttl && !action.equals(FIXED_STATUS)) {
+            problem = "cannot have a TTL, because no agent would receive its reports";
+        } else if (tls != null && tls.caFile() != null) {
+            problem = "cannot have a CA file, because any voter may run it";
+        } else if (action instanceof CheckAction.Http http
+                && (!http.url().equals(http.publicTarget())
+                        || http.headers().keySet().stream().anyMatch(SECRET_HEADER.asPredicate()))) {
+            problem =
+                    "is kept in the store, so it cannot have credentials or parameters in its URL, or credentials in a header";
+        } else if (check.interval().compareTo(MIN_INTERVAL) < 0) {
+            problem = "needs an interval of at least " + MIN_INTERVAL.toMillis() + "ms";
+        }
+        if (problem != null) {
+            throw new InvalidServiceException("the check of an external service " + problem
+                    + ": use a plain http, tcp or grpc check, or put the service into the services file of an agent");
+        }
+    }
+
+    public String service() {
+        return definition.name();
+    }
+
+    public String id() {
+        return String.valueOf(definition.id());
+    }
+
+    static String key(String service, String id) {
+        return PREFIX + service + "/" + id;
+    }
+
+    /** @throws InvalidServiceException if the definition is too large */
+    String encode() {
+        return requireSize(DefinitionJson.encode(definition)
+                .put("node", node)
+                .put("nodeAddress", nodeAddress)
+                .put("user", user)
+                .encode());
+    }
+
+    private static String requireSize(String value) {
+        if (value.length() > MAX_CHARACTERS) {
+            throw new InvalidServiceException("the definition of an external service has at most " + MAX_CHARACTERS
+                    + " characters: use fewer tags, metadata and checks");
+        }
+        return value;
+    }
+
+    /** @throws InvalidServiceException if the value is not valid, or does not match its key */
+    static ExternalService decode(KeyValue.Pair pair) {
+        ExternalService decoded;
+        try {
+            JsonObject json = new JsonObject(requireSize(pair.value()));
+            decoded = new ExternalService(
+                    DefinitionJson.decode(json),
+                    json.getString("node"),
+                    json.getString("nodeAddress"),
+                    json.getString("user"));
+        } catch (DecodeException | ClassCastException | NullPointerException | IllegalArgumentException malformed) {
+            // JsonObject reports nulls and values of the wrong type with these exceptions.
+            throw new InvalidServiceException("it is not a valid definition");
+        }
+        if (!pair.key().equals(key(decoded.service(), decoded.id()))) {
+            throw new InvalidServiceException("it does not match its key");
+        }
+        return decoded;
+    }
+
+    /**
+     * Returns the instance before any agent has run the checks of this definition.
+     *
+     * @param stored the instance of the previous definition, whose override and health continue; null for none
+     */
+    Instance instanceAfter(@Nullable Instance stored) {
+        InstanceDetails earlier = stored == null ? InstanceDetails.NONE : stored.details();
+        List<CheckSummary> checks = new ArrayList<>();
+        for (CheckDefinition check : definition.checks()) {
+            Status status = check.initialStatus();
+            if (!check.action().equals(FIXED_STATUS)) {
+                status = earlier.checks().stream()
+                        .filter(known -> known.id().equals(check.id()))
+                        .map(CheckSummary::status)
+                        .findFirst()
+                        .orElse(stored != null && stored.isEndpoint() ? Status.PASSING : status);
+            }
+            checks.add(new CheckSummary(
+                    check.id(), PlainText.escape(check.name()), check.type().text(), status));
+        }
+        Status status = earlier.override().maintenance() != null
+                ? Status.DRAINING
+                : HealthChecks.worst(checks.stream().map(CheckSummary::status).toList());
+        return earlier.override()
+                .applyTo(Instance.of(definition, status, new AgentIdentity(node, 0))
+                        .withDetails(new InstanceDetails(
+                                stored != null && stored.status() == status ? earlier.reason() : "",
+                                checks,
+                                definition.consul(),
+                                nodeAddress,
+                                InstanceUsers.of(user, earlier.users().drain()),
+                                InstanceOverride.NONE,
+                                true)));
+    }
+}

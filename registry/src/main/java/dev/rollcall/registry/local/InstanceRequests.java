@@ -1,0 +1,273 @@
+package dev.rollcall.registry.local;
+
+import dev.rollcall.net.store.KeyMirror;
+import dev.rollcall.registry.local.RequestFailedException.Kind;
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.mirror.StoreSource;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceOverride;
+import dev.rollcall.registry.model.InstanceOverride.Part;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValue.Change;
+import dev.rollcall.registry.port.KeyValue.Compare;
+import dev.rollcall.registry.port.KeyValue.Get;
+import dev.rollcall.registry.port.KeyValue.Pair;
+import dev.rollcall.registry.port.KeyValue.Put;
+import dev.rollcall.registry.table.EndpointTable;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonArray;
+import java.security.GeneralSecurityException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.apiguardian.api.API;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Changes any instance and reads its checks, whichever agent owns it. An instance of this agent needs no store; the owner of any
+ * other gets an {@link InstanceRequest}. Futures fail with {@link RequestFailedException} or an error of the store. Thread-safe.
+ */
+@API(status = API.Status.INTERNAL)
+public final class InstanceRequests {
+    /** Maximum number of requests that wait for an owner. */
+    public static final int MAX_OPEN = 64;
+
+    private static final long CALL_TIMEOUT_MS = 5_000;
+    private static final long OWNER_TIMEOUT_MS = 8_000;
+    private static final long TABLE_TIMEOUT_MS = 2_000;
+    private static final long BUSY_RETRY_MS = 50;
+
+    /** After this time, a request that its owner has not accepted gives way to another one. */
+    private static final long BUSY_MS = 3_000;
+
+    private final EventLoopExecutor loop;
+    private final KeyValue store;
+    private final LocalServices local;
+    private final EndpointTable table;
+
+    private int open;
+
+    /** @param store reads and watches the records */
+    public InstanceRequests(EventLoopExecutor loop, KeyValue store, LocalServices local, EndpointTable table) {
+        this.loop = loop;
+        this.store = store;
+        this.local = local;
+        this.table = table;
+    }
+
+    /**
+     * Sets and ends parts of the override of an instance. Returns the instance when its owner has saved and applied them.
+     *
+     * @param user who asks, for the history
+     */
+    public Future<Instance> override(
+            String service, String id, InstanceOverride set, Set<Part> ended, String user, StoreWriter writer) {
+        return local.find(service, id)
+                .compose(own -> isOwned(own)
+                        ? local.as(user).override(service, id, set, ended).compose(saved -> awaitOwn(service, id))
+                        : send(service, id, new InstanceRequest(newId(), set, ended, "", user, null), writer)
+                                .compose(applied -> shown(service, applied.modRevision())
+                                        .map(InstanceRecord.decode(applied.key(), applied.value()))));
+    }
+
+    private static boolean isOwned(Optional<LocalService> own) {
+        return own.isPresent() && own.get().state() != RegistrationState.CONFLICT;
+    }
+
+    private Future<Instance> awaitOwn(String service, String id) {
+        return local.awaitWritten(service, id, CALL_TIMEOUT_MS)
+                .recover(cause -> Future.failedFuture(
+                        cause instanceof TimeoutException
+                                ? new RequestFailedException(
+                                        Kind.UNAVAILABLE,
+                                        "the agent has saved the change, and writes it when the store is available")
+                                : cause))
+                .compose(revision -> shown(service, revision))
+                .compose(shown -> local.find(service, id))
+                .map(own -> own.orElseThrow(() -> unknown(service + "/" + id)).instance());
+    }
+
+    private Future<Void> shown(String service, long revision) {
+        return table.awaitRevision(service, revision, TABLE_TIMEOUT_MS).otherwiseEmpty();
+    }
+
+    /** Returns the checks of an instance with their current output. */
+    public Future<JsonArray> checks(String service, String id, StoreWriter writer) {
+        return local.find(service, id).compose(own -> {
+            if (isOwned(own)) {
+                return Future.succeededFuture(InstanceRequest.toJson(own.get().checks()));
+            }
+            SealedText receiver = new SealedText();
+            return send(
+                            service,
+                            id,
+                            new InstanceRequest(
+                                    newId(), InstanceOverride.NONE, Set.of(), receiver.publicKey(), "", null),
+                            writer)
+                    .map(accepted -> open(receiver, accepted));
+        });
+    }
+
+    private static JsonArray open(SealedText receiver, Pair accepted) {
+        try {
+            InstanceRequest request = Objects.requireNonNull(InstanceRequest.in(accepted.value()));
+            return new JsonArray(receiver.open(String.valueOf(request.reply())));
+        } catch (GeneralSecurityException | DecodeException forged) {
+            throw new RequestFailedException(
+                    Kind.UNAVAILABLE, "the reply of the instance's agent is not valid: try again");
+        }
+    }
+
+    private String newId() {
+        return Long.toHexString(loop.random().nextLong());
+    }
+
+    private static RequestFailedException unknown(String name) {
+        return new RequestFailedException(
+                Kind.UNKNOWN, "there is no instance " + name + ": 'rollcall instances' lists the ids");
+    }
+
+    private Future<Pair> send(String service, String id, InstanceRequest request, StoreWriter writer) {
+        return loop.call(() -> {
+            if (open >= MAX_OPEN) {
+                throw new RequestFailedException(
+                        Kind.UNAVAILABLE, MAX_OPEN + " requests wait for other agents: try again");
+            }
+            open++;
+            Exchange exchange = new Exchange(service, id, request, writer);
+            exchange.offer();
+            return exchange.result.future().andThen(ended -> {
+                open--;
+                exchange.stopWaiting();
+            });
+        });
+    }
+
+    /** One request, from its first write to its result: the record with the reply, or after the change. */
+    private final class Exchange {
+        private final Promise<Pair> result = Promise.promise();
+        private final long startNanos = loop.nanoTime();
+        private final String name;
+        private final String key;
+        private final InstanceRequest request;
+        private final StoreWriter writer;
+
+        private @Nullable KeyMirror<Change> mirror;
+        private long timer = -1;
+        private boolean accepted;
+
+        Exchange(String service, String id, InstanceRequest request, StoreWriter writer) {
+            this.name = service + "/" + id;
+            this.key = InstanceRecord.instanceKey(service, id);
+            this.request = request;
+            this.writer = writer;
+        }
+
+        private long elapsedMs() {
+            return TimeUnit.NANOSECONDS.toMillis(loop.nanoTime() - startNanos);
+        }
+
+        void offer() {
+            if (elapsedMs() > OWNER_TIMEOUT_MS) {
+                fail(Kind.UNAVAILABLE, name + " is busy with other requests, and nothing was changed: try again");
+                return;
+            }
+            loop.withTimeout(CALL_TIMEOUT_MS, store.txn(List.of(), List.of(new Get(key)), List.of()))
+                    .compose(read -> read.found().isEmpty()
+                            ? Future.failedFuture(unknown(name))
+                            : offer(read.found().get(0)))
+                    .onFailure(result::tryFail);
+        }
+
+        private Future<Void> offer(Pair record) {
+            String agent = InstanceRecord.decode(key, record.value()).agent().id();
+            InstanceRequest other = InstanceRequest.in(record.value());
+            if (other != null && (other.reply() != null || elapsedMs() < BUSY_MS)) {
+                loop.after(BUSY_RETRY_MS, this::offer);
+                return Future.succeededFuture();
+            }
+            return replace(record.modRevision(), request.addTo(record.value())).map(written -> {
+                if (written.succeeded()) {
+                    awaitOwner(written.revision(), agent, record.value());
+                } else {
+                    offer();
+                }
+                return null;
+            });
+        }
+
+        private Future<KeyValue.TxnResult> replace(long revision, String record) {
+            return loop.withTimeout(
+                    CALL_TIMEOUT_MS,
+                    writer.write(List.of(new Compare(key, revision)), List.of(new Put(key, record, Put.SAME_LEASE))));
+        }
+
+        private void awaitOwner(long revision, String agent, String record) {
+            mirror = KeyMirror.ofChanges(
+                    loop,
+                    StoreSource.ofKeys(store, List.of(key)),
+                    (at, changes) -> changes.forEach(change -> changed(change, agent)),
+                    revision);
+            mirror.start();
+            timer = loop.after(OWNER_TIMEOUT_MS, () -> withdraw(revision, agent, record));
+        }
+
+        private void withdraw(long revision, String agent, String record) {
+            stopWaiting();
+            replace(revision, InstanceRequest.removeFrom(record))
+                    .onComplete(withdrawn -> fail(
+                            Kind.UNAVAILABLE,
+                            withdrawn.succeeded() && withdrawn.result().succeeded()
+                                    ? "the agent " + agent + " of " + name
+                                            + " does not respond, and nothing was changed: see 'rollcall agents'"
+                                    : "the agent " + agent + " has not confirmed the request for " + name
+                                            + " in time, but may still apply it"));
+        }
+
+        private void changed(Change change, String agent) {
+            if (mirror == null) {
+                return;
+            }
+            if (change.deleted()) {
+                result.tryFail(unknown(name));
+                return;
+            }
+            Pair record = change.pair();
+            InstanceRequest found = InstanceRequest.in(record.value());
+            if (found != null && found.id().equals(request.id())) {
+                accepted = found.reply() != null;
+                if (accepted && !request.publicKey().isEmpty()) {
+                    result.tryComplete(record);
+                }
+            } else if (accepted) {
+                result.tryComplete(record);
+            } else if (found != null) {
+                stopWaiting();
+                offer();
+            } else {
+                fail(
+                        Kind.CONFLICT,
+                        "the agent " + agent + " has overwritten the request for " + name
+                                + ", and nothing was changed: upgrade that agent");
+            }
+        }
+
+        private void fail(Kind kind, String message) {
+            result.tryFail(new RequestFailedException(kind, message));
+        }
+
+        void stopWaiting() {
+            loop.cancel(timer);
+            if (mirror != null) {
+                mirror.close();
+                mirror = null;
+            }
+        }
+    }
+}

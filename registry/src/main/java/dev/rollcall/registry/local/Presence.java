@@ -1,0 +1,236 @@
+package dev.rollcall.registry.local;
+
+import dev.rollcall.net.Backoff;
+import dev.rollcall.registry.agents.AgentRecord;
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.port.KeyValue.Delete;
+import dev.rollcall.registry.port.KeyValue.Op;
+import dev.rollcall.registry.port.KeyValue.Put;
+import dev.rollcall.registry.port.KeyValueException;
+import dev.rollcall.registry.table.EndpointTable;
+import io.vertx.core.Future;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.apiguardian.api.API;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the {@link AgentRecord} of this agent in the store. It shares the lease of the instances with the default TTL, and is
+ * written only when it changes, so an agent with such an instance makes no further call at rest. Thread-safe.
+ */
+@API(status = API.Status.INTERNAL)
+public final class Presence {
+    private static final Logger LOG = LoggerFactory.getLogger(Presence.class);
+    private static final long CALL_TIMEOUT_MS = 5_000;
+    private static final long FIRST_DELAY_MS = 200;
+    private static final long MIN_INTERVAL_MS = 2_000;
+    private static final long DENIED_MS = 60_000;
+    private static final long EXPIRE_USES_MS = 300_000;
+
+    private final EventLoopExecutor loop;
+    private final Registration.Shared shared;
+    private final Registrations registrations;
+    private final EndpointTable table;
+    private final Self self;
+    private final String key;
+    private final Backoff backoff;
+    private final AtomicBoolean due = new AtomicBoolean();
+    private final SharedLease.Holder holder = new Holder();
+
+    private @Nullable SharedLease lease;
+    private Future<Void> writing = Future.succeededFuture();
+
+    /** The value and the lease of the last write; empty if the store may have others. */
+    private String written = "";
+
+    private long notBeforeNanos;
+    private boolean started;
+    private boolean stopped;
+    private boolean denied;
+
+    /**
+     * What the configuration says about this agent.
+     *
+     * @param user whose prefix has the record; empty for none
+     */
+    public record Self(String user, String zone, String version, Supplier<String> role) {}
+
+    public Presence(LocalServices local, EndpointTable table, Self self) {
+        this.shared = local.shared();
+        this.loop = shared.loop();
+        this.registrations = local.registrations();
+        this.table = table;
+        this.self = self;
+        this.key = AgentRecord.key(self.user(), shared.agent());
+        this.backoff = new Backoff(500, 10_000, loop.random());
+        this.notBeforeNanos = loop.nanoTime();
+    }
+
+    /** Starts to write the record, unless that has been done. */
+    public void start() {
+        loop.run(() -> {
+            if (!started) {
+                started = true;
+                registrations.onChange(this::changed);
+                table.uses().onNew(this::changed);
+                expireUses();
+            }
+        });
+    }
+
+    /** Deletes the record, so that the agent does not count as vanished. Never fails. */
+    public Future<Void> stop() {
+        return loop.call(() -> {
+            stopped = true;
+            if (!started || denied) {
+                return Future.succeededFuture();
+            }
+            List<Op> deletes = List.of(new Delete(key), new Delete(key + AgentRecord.ALIVE));
+            return loop.withTimeout(
+                            CALL_TIMEOUT_MS,
+                            writing.transform(done -> shared.store().txn(List.of(), deletes, List.of())))
+                    .transform(deleted -> leave());
+        });
+    }
+
+    /** Returns the record as this agent would write it now. */
+    public Future<AgentRecord> current() {
+        return loop.call(() -> Future.succeededFuture(record()));
+    }
+
+    private AgentRecord record() {
+        List<Registration> all = registrations.all();
+        List<String> uses = table.uses().names();
+        return new AgentRecord(
+                shared.agent().id(),
+                shared.addresses().lastKnown(),
+                self.role().get(),
+                self.zone(),
+                self.version(),
+                Instant.ofEpochMilli(shared.agent().epoch()),
+                all.stream()
+                        .map(Registration::service)
+                        .distinct()
+                        .sorted()
+                        .limit(AgentRecord.MAX_NAMES)
+                        .toList(),
+                all.size(),
+                uses.stream().limit(AgentRecord.MAX_NAMES).toList(),
+                uses.size() > AgentRecord.MAX_NAMES,
+                null);
+    }
+
+    private void expireUses() {
+        if (!stopped) {
+            table.expireUses().onComplete(done -> changed());
+            loop.after(EXPIRE_USES_MS, this::expireUses);
+        }
+    }
+
+    private void changed() {
+        if (due.compareAndSet(false, true)) {
+            loop.run(() -> {
+                long waitMs = Math.max(FIRST_DELAY_MS, TimeUnit.NANOSECONDS.toMillis(notBeforeNanos - loop.nanoTime()));
+                // With thousands of agents, their instances and lists come first.
+                loop.after(waitMs + loop.random().nextLong(shared.store().spreadMs() + 1), this::write);
+            });
+        }
+    }
+
+    private void write() {
+        due.set(false);
+        if (stopped) {
+            return;
+        }
+        if (!writing.isComplete() || notBeforeNanos - loop.nanoTime() > 0) {
+            changed();
+            return;
+        }
+        SharedLease joined =
+                Objects.requireNonNull(shared.leases()).join(ServiceDefinition.DEFAULT_TTL_SECONDS, holder);
+        lease = joined;
+        writing = (joined.id() == 0 ? joined.grant() : Future.<Void>succeededFuture())
+                .compose(granted -> write(joined))
+                .onFailure(this::failed);
+    }
+
+    private Future<Void> write(SharedLease joined) {
+        long id = joined.id();
+        String value = record().encode();
+        if (id == 0 || stopped) {
+            return Future.failedFuture("the lease is gone");
+        }
+        if (written.equals(value + id)) {
+            return Future.succeededFuture();
+        }
+        written = "";
+        List<Op> puts = List.of(new Put(key, value, 0), new Put(key + AgentRecord.ALIVE, "", id));
+        return loop.withTimeout(CALL_TIMEOUT_MS, shared.store().txn(List.of(), puts, List.of()))
+                .onFailure(cause -> {
+                    if (cause instanceof KeyValueException refused && refused.isLeaseNotFound()) {
+                        joined.notFound(id);
+                    }
+                })
+                .map(result -> {
+                    written = value + id;
+                    denied = false;
+                    backoff.reset();
+                    waitFor(MIN_INTERVAL_MS);
+                    return null;
+                });
+    }
+
+    private void failed(Throwable cause) {
+        if (cause instanceof KeyValueException refused && refused.isDenied()) {
+            if (!denied) {
+                LOG.info(
+                        "this agent is missing in 'rollcall agents': its user needs write permission on {}",
+                        AgentRecord.prefixOf(self.user()));
+            }
+            denied = true;
+            var unused = leave();
+            waitFor(DENIED_MS);
+        } else {
+            waitFor(backoff.nextDelayMs());
+        }
+        changed();
+    }
+
+    private void waitFor(long delayMs) {
+        notBeforeNanos = loop.nanoTime() + TimeUnit.MILLISECONDS.toNanos(delayMs);
+    }
+
+    private Future<Void> leave() {
+        SharedLease joined = lease;
+        lease = null;
+        return joined == null ? Future.succeededFuture() : joined.leave(holder);
+    }
+
+    private final class Holder implements SharedLease.Holder {
+        @Override
+        public List<String> keys() {
+            return List.of(key + AgentRecord.ALIVE);
+        }
+
+        @Override
+        public void compare(long id, Set<String> attached) {
+            if (!attached.containsAll(keys())) {
+                leaseLost();
+            }
+        }
+
+        @Override
+        public void leaseLost() {
+            written = "";
+            changed();
+        }
+    }
+}

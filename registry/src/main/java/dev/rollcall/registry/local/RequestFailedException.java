@@ -1,0 +1,25 @@
+package dev.rollcall.registry.local;
+
+/** Thrown if a change of an instance that another agent owns, or none, is not possible now. The message says what to do. */
+public final class RequestFailedException extends RuntimeException {
+    private final Kind kind;
+
+    /** Why the request has failed. */
+    public enum Kind {
+        /** There is no such instance. */
+        UNKNOWN,
+        /** The instance is of another kind, or its agent of an earlier release. */
+        CONFLICT,
+        /** Another attempt can succeed. */
+        UNAVAILABLE
+    }
+
+    RequestFailedException(Kind kind, String message) {
+        super(message, null, false, false);
+        this.kind = kind;
+    }
+
+    public Kind kind() {
+        return kind;
+    }
+}

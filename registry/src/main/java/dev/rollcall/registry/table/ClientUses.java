@@ -1,0 +1,42 @@
+package dev.rollcall.registry.table;
+
+import java.util.List;
+import java.util.function.Predicate;
+import org.apiguardian.api.API;
+
+/** The services that the clients of this agent have looked up or followed in the last hour. Thread-safe. */
+@API(status = API.Status.INTERNAL)
+public final class ClientUses {
+    private static final long KEPT_MS = 3_600_000;
+    private static final int MAX_NAMES = 2_000;
+
+    private final ServiceUses uses = new ServiceUses(MAX_NAMES);
+    private volatile Runnable onNew = () -> {};
+
+    ClientUses(long nowMs) {
+        uses.advance(nowMs);
+    }
+
+    /** Sets the listener of a service's first use. It runs on the thread of the lookup. */
+    public void onNew(Runnable listener) {
+        onNew = listener;
+    }
+
+    /** Returns the services in the order of their names. */
+    public List<String> names() {
+        return uses.names().stream().sorted().toList();
+    }
+
+    void touch(String service) {
+        if (uses.touch(service)) {
+            onNew.run();
+        }
+    }
+
+    /** @param followed services with a subscriber; those that a client has subscribed to stay in use */
+    void expire(long nowMs, Predicate<String> followed) {
+        uses.advance(nowMs);
+        names().stream().filter(followed).forEach(uses::touch);
+        uses.forgetBefore(nowMs - KEPT_MS);
+    }
+}
