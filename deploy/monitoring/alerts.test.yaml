@@ -222,3 +222,35 @@ tests:
         exp_samples:
           - { labels: '{alertname="RollcallBackupOverdue", instance="never"}', value: 1 }
           - { labels: '{alertname="RollcallBackupOverdue", instance="stopped"}', value: 1 }
+
+  - name: agents have vanished, and another agent is elected to count them
+    interval: 1m
+    input_series:
+      - { series: 'rollcall_agents_vanished{job="rollcall", instance="n1"}', values: '0 1 1 0x6 2x2 0x10' }
+      - { series: 'rollcall_agents_vanished{job="rollcall", instance="n2"}', values: '0x12 2x10' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 8m }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 17m
+        exp_samples: [{ labels: '{alertname="RollcallAgentsVanished"}', value: 1 }]
+
+  - name: an upgrade was not finished
+    interval: 4m
+    input_series:
+      - { series: 'rollcall_build_info{job="rollcall", instance="n1", version="0.2.0"}', values: '1x400' }
+      - { series: 'rollcall_build_info{job="rollcall", instance="c1", version="0.1.0"}', values: '1x400' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 23h }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 25h
+        exp_samples: [{ labels: '{alertname="RollcallMixedVersions"}', value: 1 }]
+
+  - name: a services file stays broken
+    interval: 1m
+    input_series:
+      - { series: 'rollcall_reload_failed{job="rollcall", instance="broken"}', values: '0 1x20' }
+      - { series: 'rollcall_reload_failed{job="rollcall", instance="repaired"}', values: '0 1x5 0x15' }
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{ labels: '{alertname="RollcallReloadFailed", instance="broken"}', value: 1 }]

@@ -1,4 +1,4 @@
-# Alert rules for the problems that need an operator at once.
+# Alert rules. The severity "page" marks the problems that need an operator at once.
 #
 # They expect two scrape jobs, as in compose/prometheus.yaml: "rollcall" for the agents of one cluster, and "services" for the
 # targets that an agent lists. If one Prometheus scrapes several clusters, give the targets of each a label "cluster".
@@ -117,3 +117,29 @@ groups:
           description: >-
             The lines with "backup:" in its log say why. It needs a leader, and write permission and free space in its
             --backup-dir.
+
+      # One elected agent exports the number, and the others export 0. An agent counts as vanished for an hour.
+      - alert: RollcallAgentsVanished
+        expr: max by (cluster) (rollcall_agents_vanished{job="rollcall"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} agents vanished in the last hour, and have not returned."
+          description: They were killed or cut off. "rollcall agents" lists them with their addresses and services.
+
+      - alert: RollcallMixedVersions
+        expr: count by (cluster) (count by (cluster, version) (rollcall_build_info{job="rollcall"})) > 1
+        for: 1d
+        labels: { severity: warning }
+        annotations:
+          summary: "The agents have run {{ $value }} versions for a day."
+          description: Finish the upgrade. "rollcall agents" lists the version of each agent.
+
+      - alert: RollcallReloadFailed
+        expr: rollcall_reload_failed{job="rollcall"} > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} could not reload its services files."
+          description: >-
+            It keeps its services, but may not start with these files. Its log and "rollcall reload" name file and line.

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param ports the ports of the members and of the given agents, by URL
  * @param services the services with their numbers of instances; empty if there are none, or no agent returned them
  * @param events changes of instances in the last hour, newest first
+ * @param listed all agents of the cluster, as in {@code /v1/agents}; empty if no agent returned them
  */
 record ClusterReport(
         Instant time,
@@ -31,7 +32,8 @@ record ClusterReport(
         List<ListedMember> members,
         Map<String, PortState> ports,
         List<JsonObject> services,
-        List<JsonObject> events) {
+        List<JsonObject> events,
+        List<JsonObject> listed) {
 
     /** The agents that respond, by the name for the user: that of the member, or the address of a client agent. */
     Map<String, AgentReport> agents() {

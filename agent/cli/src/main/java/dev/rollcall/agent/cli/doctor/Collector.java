@@ -90,11 +90,20 @@ final class Collector {
                 run(() -> forEach(agents, agent -> report(agent, leader)));
         CompletableFuture<List<JsonObject>> services = run(() -> services(endpoints));
         CompletableFuture<List<JsonObject>> events = run(() -> history(endpoints));
+        CompletableFuture<List<JsonObject>> listed = run(() -> list(endpoints, "/v1/agents", "agents"));
         Map<Endpoint, PortState> states = forEach(new LinkedHashSet<>(urls.values()), PortState::of);
         Map<String, PortState> ports = new LinkedHashMap<>();
         urls.forEach((url, endpoint) -> ports.put(url, states.get(endpoint)));
         return new ClusterReport(
-                Instant.now(), endpoints, reports.join(), lists, members, ports, services.join(), events.join());
+                Instant.now(),
+                endpoints,
+                reports.join(),
+                lists,
+                members,
+                ports,
+                services.join(),
+                events.join(),
+                listed.join());
     }
 
     /** Replaces a list without sizes and alarms by that of a member that runs a later release, if there is one. */

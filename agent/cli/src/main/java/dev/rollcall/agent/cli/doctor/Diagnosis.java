@@ -22,6 +22,7 @@ public record Diagnosis(List<CheckOutcome> checks, Set<Endpoint> agents) {
             MemberChecks::data,
             MemberChecks::alarms,
             AgentChecks::versions,
+            FleetChecks::fleet,
             AgentChecks::clocks,
             AgentChecks::disks,
             MemberChecks::space,

@@ -48,6 +48,11 @@ final class ServiceChecks {
                         name + " leaves " + (long) omitted + " instances out of its lists",
                         "give it more memory (-Xmx), or deregister instances or shorten their tags and metadata"));
             }
+            if (agent.metrics().value("rollcall_reload_failed") > 0) {
+                findings.add(new Finding(
+                        name + " could not reload its services files, and may not start with them",
+                        "run 'rollcall reload' there, which names file and line, and correct the file"));
+            }
             double capacity = agent.metrics().value("rollcall_registry_capacity_instances");
             double instances = agent.metrics().value("rollcall_registry_instances");
             if (capacity > 0 && instances >= CAPACITY_WARNING * capacity) {

@@ -42,6 +42,7 @@ class DiagnosisTest {
     private final Map<String, PortState> ports = new LinkedHashMap<>();
     private final List<JsonObject> services = new ArrayList<>();
     private final List<JsonObject> events = new ArrayList<>();
+    private final List<JsonObject> listed = new ArrayList<>();
 
     private Map<String, String> metricsOf(int member) {
         return metrics.computeIfAbsent(member, first -> new HashMap<>());
@@ -92,10 +93,20 @@ class DiagnosisTest {
                         "2000",
                         "rollcall_index_quota_bytes",
                         "66060288")));
+        list("n" + i, "voter", "0.1.0", "alive");
         versions.put(i, "0.1.0");
         clocks.put(i, new ClockOffset(-900, 200));
         ports.put(clientUrl(i), OPEN);
         ports.put(peerUrl(i), OPEN);
+    }
+
+    private void list(String id, String role, String version, String state) {
+        listed.add(new JsonObject()
+                .put("id", id)
+                .put("role", role)
+                .put("version", version)
+                .put("state", state)
+                .put("services", new JsonArray().add("orders")));
     }
 
     private static String clientUrl(int member) {
@@ -131,8 +142,8 @@ class DiagnosisTest {
         }
         List<ListedMember> list = ListedMember.parse(members.encode());
         Endpoint given = new Endpoint("10.0.0.1", 2379);
-        return Diagnosis.checks(
-                new ClusterReport(NOW, List.of(given), reports, Map.of(given, list), list, ports, services, events));
+        return Diagnosis.checks(new ClusterReport(
+                NOW, List.of(given), reports, Map.of(given, list), list, ports, services, events, listed));
     }
 
     /** Otherwise all checks would be skipped, and the result would be that there is no problem. */
@@ -147,7 +158,15 @@ class DiagnosisTest {
         Endpoint given = new Endpoint("10.0.0.1", 2379);
         AgentReport report = new AgentReport(null, null, version, MetricSamples.NONE, null);
         List<CheckOutcome> checks = Diagnosis.checks(new ClusterReport(
-                NOW, List.of(given), Map.of(given, report), Map.of(), List.of(), Map.of(), List.of(), List.of()));
+                NOW,
+                List.of(given),
+                Map.of(given, report),
+                Map.of(),
+                List.of(),
+                Map.of(),
+                List.of(),
+                List.of(),
+                List.of()));
         assertEquals(problem, checks.get(0).findings().get(0).problem());
     }
 
@@ -161,8 +180,8 @@ class DiagnosisTest {
         reports.put(given, report);
         reports.put(new Endpoint("10.0.0.1", 2379), report);
         reports.put(dead, AgentReport.unreachable(AgentReport.Cause.OTHER, "cannot connect"));
-        ClusterReport cluster =
-                new ClusterReport(NOW, List.of(given), reports, Map.of(), List.of(), Map.of(), List.of(), List.of());
+        ClusterReport cluster = new ClusterReport(
+                NOW, List.of(given), reports, Map.of(), List.of(), Map.of(), List.of(), List.of(), List.of());
         assertEquals(List.of(given, dead), List.copyOf(cluster.distinctAgents()));
     }
 
@@ -584,6 +603,35 @@ class DiagnosisTest {
         assertContains(
                 beginning + "o-1 of orders, check http://h/?(hidden) is critical: refused",
                 Diagnosis.of(agent, List.of(NOWHERE)).checks().toString());
+    }
+
+    @Test
+    void vanishedAgentsAreOneFinding() {
+        list("idle", "client", "0.1.0", "vanished");
+        listed.get(3).put("services", new JsonArray());
+        assertEquals(List.of(), problems());
+        assertContains(
+                "3 agents, 0 of them client agents; 1 more vanished", diagnose().toString());
+        for (int i = 0; i < 5_000; i++) {
+            list("c" + i, "client", "0.0.9", "vanished");
+        }
+        assertContains(
+                "c0, c1, c2, c3, c4 and 4995 more vanished in the last hour with instances of orders -> ",
+                onlyProblem("fleet"));
+    }
+
+    @Test
+    void clientAgentsWithDifferentVersions() {
+        list("c1", "client", "0.1.0", "alive");
+        assertEquals(List.of(), problems());
+        list("c2", "client", "0.0.9", "alive");
+        assertContains("c2 runs 0.0.9; n1, n2, n3 and c1 run 0.1.0 -> finish the upgrade", onlyProblem("fleet"));
+    }
+
+    @Test
+    void failedReload() {
+        metricsOf(2).put("rollcall_reload_failed", "1");
+        assertContains("n2 could not reload its services files", onlyProblem("services"));
     }
 
     @Test
