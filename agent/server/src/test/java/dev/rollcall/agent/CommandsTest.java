@@ -462,7 +462,7 @@ class CommandsTest {
                         + " rollcall services confirm --help",
                 "drain --wait --undo|--wait and --undo contradict each other, see rollcall drain --help",
                 "--nmae x|unknown flag --nmae: did you mean --name?",
-                "agent stray|unexpected argument 'stray': an agent takes only flags, see --help",
+                "agent stray|unexpected argument 'stray': an agent takes only flags, see rollcall agent --help",
             })
     void usageErrorsPrintOneLineAndExitWith2(String line, String message) {
         assertEquals(2, run(line.split(" ", -1)));

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.config.flags;
 
 import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.Spelling;
 import dev.rollcall.agent.base.WatchedFile;
 import dev.rollcall.net.text.TextFile;
 import java.nio.file.Path;
@@ -218,7 +219,8 @@ final class Settings {
             String arg = args.get(at).isBlank() ? args.get(at) : TextFile.withoutReturn(args.get(at));
             at++;
             if (!arg.startsWith("-") || arg.equals("-") || arg.equals("--")) {
-                throw new ConfigException("unexpected argument '" + arg + "': an agent takes only flags, see --help");
+                throw new ConfigException(
+                        "unexpected argument '" + arg + "': an agent takes only flags, see rollcall agent --help");
             }
             String body = arg.substring(arg.startsWith("--") ? 2 : 1);
             int equals = body.indexOf('=');
@@ -331,8 +333,8 @@ final class Settings {
 
     /** A suggestion for an unknown flag name. */
     static String hint(String name, String dashes) {
-        String nearest = Values.nearest(
+        String nearest = Spelling.nearest(
                 name, Arrays.stream(Flag.values()).map(Flag::flag).toList());
-        return nearest == null ? "see --help" : "did you mean " + dashes + nearest + "?";
+        return nearest == null ? "see rollcall agent --help" : "did you mean " + dashes + nearest + "?";
     }
 }

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.config.flags;
 
+import dev.rollcall.agent.base.Spelling;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -60,7 +61,7 @@ final class UnknownVariables {
             // Many other programs have variables that begin with ETCD_.
             if (meant != null || prefix.equals(OURS)) {
                 warnings.add(name + " is unknown and ignored: "
-                        + (meant == null ? "see --help" : "did you mean " + meant + "?"));
+                        + (meant == null ? "see rollcall agent --help" : "did you mean " + meant + "?"));
             }
         }
         return warnings;
@@ -89,7 +90,7 @@ final class UnknownVariables {
         }
         variables.put("JAVA_OPTS", OURS + "JAVA_OPTS");
         variables.put("JAVA_OPTIONS", OURS + "JAVA_OPTS");
-        String nearest = Values.nearest(tail, variables.keySet());
+        String nearest = Spelling.nearest(tail, variables.keySet());
         // Short names of other programs, such as ETCD_HOME, are close to some flag by chance.
         boolean chance = prefix.equals(ETCD) && tail.length() < 6 && !tail.equals(nearest);
         return nearest == null || chance ? null : variables.get(nearest);

@@ -15,8 +15,6 @@ import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -225,31 +223,5 @@ final class Values {
         } catch (ConfigException e) {
             throw setting.wrong(e.line());
         }
-    }
-
-    /** The name that differs least from a misspelt one; null if none is similar. */
-    static @Nullable String nearest(String misspelt, Collection<String> names) {
-        return names.stream()
-                .filter(name -> editDistance(misspelt, name) < 3)
-                .min(Comparator.comparingInt(name -> editDistance(misspelt, name)))
-                .orElse(null);
-    }
-
-    /** Edit distance of two words (Levenshtein). */
-    private static int editDistance(String from, String to) {
-        int[] row = new int[to.length() + 1];
-        for (int j = 0; j <= to.length(); j++) {
-            row[j] = j;
-        }
-        for (int i = 1; i <= from.length(); i++) {
-            int diagonal = row[0];
-            row[0] = i;
-            for (int j = 1; j <= to.length(); j++) {
-                int replaced = diagonal + (from.charAt(i - 1) == to.charAt(j - 1) ? 0 : 1);
-                diagonal = row[j];
-                row[j] = Math.min(replaced, Math.min(row[j], row[j - 1]) + 1);
-            }
-        }
-        return row[to.length()];
     }
 }

@@ -143,7 +143,9 @@ class ConfigFileTest {
     @Test
     void errorsNameLineAndColumn() {
         assertRefused("name: a\nnmae: b\n", "line 2, column 1: unknown key 'nmae': did you mean name?");
-        assertRefused("peer-transport-security:\n  cert: b\n", "line 2, column 3: unknown key 'cert': see --help");
+        assertRefused(
+                "peer-transport-security:\n  cert: b\n",
+                "line 2, column 3: unknown key 'cert': see rollcall agent --help");
         assertRefused("max-txn-ops: x\n", "line 1, column 1: max-txn-ops: 'x' is not a whole number from 1 to 1000000");
         assertRefused("name: {a: b}\n", "line 1, column 7: name needs a plain value");
         assertRefused("- name\n", "line 1, column 1: the file must be a mapping of keys to values");

@@ -159,10 +159,10 @@ class ConfigLoaderTest {
             delimiter = '|',
             value = {
                 "--nmae x|unknown flag --nmae: did you mean --name?",
-                "--frobnicate|unknown flag --frobnicate: see --help",
+                "--frobnicate|unknown flag --frobnicate: see rollcall agent --help",
                 "--name|--name needs a value",
                 "--name --data-dir x|--name needs a value",
-                "stray|unexpected argument 'stray': an agent takes only flags, see --help",
+                "stray|unexpected argument 'stray': an agent takes only flags, see rollcall agent --help",
                 "--name a=b|--name: 'a=b' is not a valid name: use at most 255 characters without '=' and ','",
                 "--listen-client-urls a:1|--listen-client-urls: 'a:1' is not of the form http://host:port",
                 "--listen-client-urls http://a|--listen-client-urls: 'http://a' is not of the form http://host:port",

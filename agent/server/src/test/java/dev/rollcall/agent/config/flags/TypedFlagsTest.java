@@ -47,7 +47,7 @@ class TypedFlagsTest {
         "ROLLCALL_TAGS, did you mean ROLLCALL_APP_TAGS?",
         "ROLLCALL_PORT, did you mean ROLLCALL_APP_PORT?",
         "ROLLCALL_JAVA_OPTIONS, did you mean ROLLCALL_JAVA_OPTS?",
-        "ROLLCALL_FROBNICATE, see --help",
+        "ROLLCALL_FROBNICATE, see rollcall agent --help",
     })
     void warnsOfUnknownVariables(String name, String hint) throws ConfigException {
         assertEquals(
