@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
 final class AgentsCommand extends RemoteCommand {
     @Override
     public Integer call() {
-        list(this, "/v1/agents", "no agent is listed: agents of earlier releases do not announce themselves");
+        list(this, "/v1/agents", "no agent is listed yet");
         return 0;
     }
 

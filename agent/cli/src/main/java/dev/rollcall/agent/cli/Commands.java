@@ -43,6 +43,7 @@ import picocli.CommandLine.Model.OptionSpec;
             DeregisterCommand.class,
             DrainCommand.class,
             SetCommand.class,
+            ReloadCommand.class,
             AgentsCommand.class,
             MembersCommand.class,
             MemberCommand.class,

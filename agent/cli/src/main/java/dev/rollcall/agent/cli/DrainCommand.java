@@ -39,7 +39,10 @@ final class DrainCommand extends RemoteCommand {
     @Option(names = "--id", paramLabel = "ID", description = "only this instance of the service, at any agent")
     private @Nullable String id;
 
-    @Option(names = "--wait", description = "waits for the drain delay, until clients have stopped using the services")
+    @Option(
+            names = "--wait",
+            description =
+                    "waits for the drain delay of the agent in --endpoints, until clients have stopped using the services")
     private boolean wait;
 
     @Option(names = "--undo", description = "ends draining")

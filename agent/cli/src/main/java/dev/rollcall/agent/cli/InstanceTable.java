@@ -8,7 +8,9 @@ import dev.rollcall.net.text.PlainText;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Formats instances as a table, followed by their overrides and the checks that do not pass. */
@@ -69,7 +71,7 @@ final class InstanceTable {
         List<String> notes = new ArrayList<>();
         JsonObject override = instance.getValue("override") instanceof JsonObject given ? given : null;
         if (override != null) {
-            notes.add(describe(override));
+            notes.addAll(describe(override));
         }
         List<JsonObject> checks = JsonResponse.list(instance, "checks");
         if (checks.stream().anyMatch(check -> check.containsKey("target"))) {
@@ -105,19 +107,30 @@ final class InstanceTable {
                 + (problem.isEmpty() ? " is " + text(check, "status") : " cannot be run by the agent: " + problem);
     }
 
-    private static String describe(JsonObject override) {
-        List<String> changes = new ArrayList<>();
+    /** Returns one line for the parts that were set together. Each part has its own user, reason and end. */
+    private static List<String> describe(JsonObject override) {
+        Map<String, String> changes = new LinkedHashMap<>();
         if (Boolean.TRUE.equals(override.getValue("drain"))) {
-            changes.add("draining");
+            changes.put("drain", "draining");
         }
         if (override.getValue("weight") != null) {
-            changes.add("weight " + override.getValue("weight"));
+            changes.put("weight", "weight " + override.getValue("weight"));
         }
         if (override.getValue("tags") != null) {
             String tags = JsonResponse.words(override, "tags");
-            changes.add(tags.isEmpty() ? "no tags" : "tags " + tags);
+            changes.put("tags", tags.isEmpty() ? "no tags" : "tags " + tags);
         }
-        return String.join(", ", changes) + "; set"
+        JsonObject parts = override.getJsonObject("parts", new JsonObject());
+        Map<String, String> byOrigin = new LinkedHashMap<>();
+        changes.forEach((part, change) ->
+                byOrigin.merge(origin(parts.getJsonObject(part, override)), change, (one, next) -> one + ", " + next));
+        return byOrigin.entrySet().stream()
+                .map(line -> line.getValue() + "; " + line.getKey())
+                .toList();
+    }
+
+    private static String origin(JsonObject override) {
+        return "set"
                 + prefixed(" by ", text(override, "user"))
                 + prefixed(" at agent ", text(override, "agent"))
                 + prefixed(" on ", Times.local(text(override, "since")))

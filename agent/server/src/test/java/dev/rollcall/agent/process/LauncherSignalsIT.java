@@ -106,6 +106,35 @@ class LauncherSignalsIT {
         assertTrue(Files.readString(log).endsWith("stopped\n"), Files.readString(log));
     }
 
+    @Test
+    void reloadsUnderNohup() throws Exception {
+        assertReloads(List.of("nohup"), List.of());
+    }
+
+    @Test
+    void reloadsInContainer() throws Exception {
+        assertReloads(container(), CONTAINER);
+    }
+
+    /** @param parent the wrapper if it stays the parent of the launcher */
+    private void assertReloads(List<String> wrapper, List<String> parent) throws Exception {
+        Path log = directory.resolve("log");
+        Path services = Files.writeString(directory.resolve("services.yaml"), "services: []");
+        Process process = copy.start(
+                wrapper,
+                Map.of("ROLLCALL_JAVA_OPTS", "-Xshare:off"),
+                log,
+                "--join=127.0.0.1:1",
+                "--data-dir=" + directory.resolve("data"),
+                "--listen-client-urls=http://127.0.0.1:" + TestCluster.ports(1).get(0),
+                "--services-file=" + services);
+        launcher = process;
+        Await.until("the agent listens", () -> Files.readString(log).contains("listening"));
+        signal(process, parent, "HUP");
+        Await.until("the agent has reloaded", () -> Files.readString(log).contains("reloaded: "));
+        assertTrue(process.isAlive());
+    }
+
     /** Sends the signal to the launcher, which is a child of {@code unshare}. */
     private static void signal(Process process, List<String> wrapper, String signal) throws Exception {
         long pid = wrapper.isEmpty()

@@ -34,8 +34,7 @@ final class ZshScript {
                 .map(subcommand -> quote(subcommand.name() + ":" + CommandTree.summary(subcommand)))
                 .toList();
         if (subcommands.isEmpty()) {
-            List<? extends ArgSpec> positional = command.positionalParameters();
-            arguments.add(quote(positional.size() == 1 ? "*" + value(positional.get(0)) : "*: :_default"));
+            arguments.add(quote(positional(command.positionalParameters())));
             return "\n" + name + "() {\n  _arguments -S \\\n    " + String.join(" \\\n    ", arguments) + "\n}\n";
         }
         return """
@@ -55,6 +54,16 @@ final class ZshScript {
                   esac
                 }
                 """.formatted(name, String.join("\n    ", subcommands), String.join(" \\\n    ", arguments), name, name);
+    }
+
+    /** Without the guard, the label of an argument would keep zsh from inserting an option. */
+    private static String positional(List<? extends ArgSpec> arguments) {
+        if (arguments.stream().anyMatch(CommandTree::isPath) || arguments.isEmpty()) {
+            return "*: :_default";
+        }
+        return arguments.get(0).completionCandidates() == null
+                ? "*: :_guard '^-*' argument"
+                : "*" + value(arguments.get(0));
     }
 
     private static String option(OptionSpec option, String name) {
