@@ -1,5 +1,5 @@
 // All agents of the cluster, or those whose clients use a service.
-import { get } from './api.js';
+import { get, RequestError } from './api.js';
 import { chips, compareNames, count, h, hasWords, moment, notice, search, showMore, update } from './dom.js';
 import { problem } from './override.js';
 
@@ -114,6 +114,7 @@ export function agentsView(shared, service) {
         message.replaceChildren(h('div', { class: 'alert' },
           h('div', {}, h('strong', {}, agents ? 'The list may be outdated' : 'The agents cannot be read'), problem(error))));
         rest.hidden = !agents;
+        closed ||= error instanceof RequestError && error.login;
       }
     }
     if (!closed) {

@@ -29,8 +29,10 @@ async function failure(response) {
   } catch {
     // Not from an agent: the status has to do.
   }
-  return new RequestError(
-    response.status, body.detail ?? body.message ?? `the agent responded with status ${response.status}`, body.code);
+  const text = body.detail ?? body.message ?? `the agent responded with status ${response.status}`;
+  // The agent's text for 401 is advice for programs.
+  const missingLogin = response.status === 401 && (user() ? 'the login is no longer valid' : 'this needs a login');
+  return new RequestError(response.status, missingLogin || text.replace(/^etcdserver: /, ''), body.code);
 }
 
 /** Sends a request as the user who has logged in. */
@@ -145,7 +147,10 @@ export function follow(path, received, lost) {
       clearTimeout(silence);
       if (current === request) {
         lost(error instanceof RequestError ? error : new RequestError(0, 'the connection was lost'), heard);
-        retry = setTimeout(open, RETRY_MS[Math.min(failures++, RETRY_MS.length - 1)]);
+        // The agent logs each refusal, and only a login changes the response.
+        if (error.status !== 401) {
+          retry = setTimeout(open, RETRY_MS[Math.min(failures++, RETRY_MS.length - 1)]);
+        }
       }
     }
   }

@@ -48,7 +48,7 @@ function checkItem(check) {
 function details({ instance, outputs, busy }, actions) {
   // The owner knows the outputs of the checks, and the record their names.
   const named = instance.checks ?? [];
-  const checks = outputs?.checks.map((check, i) => ({ name: named[i]?.name ?? check.target, ...check })) ?? named;
+  const checks = outputs?.checks.map((check, i) => ({ ...check, name: named[i]?.name || check.target })) ?? named;
   const meta = Object.entries(instance.meta);
   return h('div', { class: 'details' },
     meta.length > 0 && h('p', { class: 'tags' }, meta.map(([key, value]) => h('span', {}, h('b', {}, key), ` ${value}`))),

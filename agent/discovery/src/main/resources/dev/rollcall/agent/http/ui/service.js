@@ -66,7 +66,7 @@ export function serviceView(shared, name) {
       leases = await readLeases();
     } catch (error) {
       failure = error;
-      again = true;
+      again = !error.login;
     }
     loading = false;
     if (closed) {
