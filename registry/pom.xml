@@ -12,7 +12,7 @@
 
   <dependencies>
     <dependency>
-      <!-- No class uses it. Programs that were written against a release get the resolver from this artifact. -->
+      <!-- DNS uses its rules for zones and weights. Programs that were written against a release get the resolver from this artifact. -->
       <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-resolver</artifactId>
     </dependency>
