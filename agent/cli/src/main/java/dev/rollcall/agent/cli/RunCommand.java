@@ -1,0 +1,169 @@
+package dev.rollcall.agent.cli;
+
+import dev.rollcall.agent.cli.help.Suggestions;
+import dev.rollcall.agent.cli.run.OwnAgent;
+import dev.rollcall.agent.cli.run.Registration;
+import dev.rollcall.agent.cli.run.Supervisor;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "run",
+        modelTransformer = RunCommand.WithAgentFlags.class,
+        customSynopsis = "rollcall run --service NAME --service-port PORT [OPTIONS] -- COMMAND..",
+        description = {
+            "Registers a process while it runs.",
+            "On SIGTERM or SIGINT, drains the instance and then signals the process. Returns its exit code.",
+            "Uses the agent of this host. With --join, it starts an agent of its own, and takes the flags of one."
+        },
+        footer = {"", "Example: rollcall run --service web --service-port 8080 -- ./server --port 8080"})
+final class RunCommand extends LastingCommand {
+    private static final List<String> OF_OWN_AGENT = List.of("--join", "--name", "--data-dir", "--listen-client-urls");
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Mixin
+    private ServiceOptions service = new ServiceOptions();
+
+    @Option(
+            names = "--join",
+            paramLabel = "HOST:PORT,..",
+            description = "starts an agent that connects to these members (default: $ROLLCALL_JOIN)")
+    private @Nullable String join;
+
+    @Option(names = "--name", paramLabel = "NAME", description = "name of that agent (default: HOST-SERVICE-PORT)")
+    private @Nullable String agentName;
+
+    @Option(
+            names = "--data-dir",
+            paramLabel = "DIR",
+            description = "directory of that agent (default: a temporary one)")
+    private @Nullable String dataDirectory;
+
+    @Option(names = "--listen-client-urls", paramLabel = "URL,..", description = "ports of that agent (default: none)")
+    private @Nullable String listenUrls;
+
+    @Parameters(paramLabel = "COMMAND", description = "the program and its arguments, after --")
+    private List<String> words = new ArrayList<>();
+
+    /** Collects unknown options and their values in order, before the words of the command. */
+    static final class WithAgentFlags extends WithoutFormat {
+        @Override
+        public CommandSpec transform(CommandSpec spec) {
+            spec.parser().unmatchedOptionsArePositionalParams(true).posixClusteredShortOptionsAllowed(false);
+            return super.transform(spec);
+        }
+    }
+
+    @Override
+    public Integer call() {
+        ParseResult parsed = spec.commandLine().getParseResult();
+        List<String> given = parsed.originalArgs();
+        List<String> command = given.subList(given.indexOf("--") + 1, given.size());
+        if (!given.contains("--") || command.isEmpty() || command.get(0).isEmpty()) {
+            throw usage("the command is missing: write it after --");
+        }
+        List<String> agentFlags = words.subList(0, words.size() - command.size());
+        String members = parsed.hasMatchedOption("--endpoints") ? join : orVariable(join, "ROLLCALL_JOIN");
+        Registration registration = members == null ? local(parsed, agentFlags) : own(parsed, members, agentFlags);
+        try {
+            return new Supervisor(registration, this::report).run(command);
+        } catch (CompletionException e) {
+            report(String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage()));
+            return e.getCause() instanceof OwnAgent.NotStartedException ended ? Math.max(1, ended.exitCode()) : 1;
+        }
+    }
+
+    private Registration local(ParseResult parsed, List<String> agentFlags) {
+        if (!agentFlags.isEmpty()) {
+            String word = agentFlags.get(0).split("=", 2)[0];
+            String meant = Suggestions.of(spec, word);
+            throw usage(
+                    !word.startsWith("-")
+                            ? "'" + word + "' is no option: write the command after --"
+                            : "unknown option '" + word + "': "
+                                    + (meant == null ? "the flags of an agent need --join" : "try " + meant));
+        }
+        for (String option : OF_OWN_AGENT) {
+            if (parsed.hasMatchedOption(option)) {
+                throw usage(option + " needs --join");
+            }
+        }
+        if (endpoints().size() != 1) {
+            throw usage("run needs exactly one agent, that of this host: set --endpoints");
+        }
+        try {
+            service.definition("localhost");
+        } catch (IllegalArgumentException e) {
+            throw usage(String.valueOf(e.getMessage()));
+        }
+        return new LocalRegistration(this, service);
+    }
+
+    private Registration own(ParseResult parsed, String members, List<String> agentFlags) {
+        List<String> flags = new ArrayList<>(List.of("--join=" + members));
+        // An agent without a name has that of its host, which other agents of this host would share.
+        String name = orVariable(agentName, "ROLLCALL_NAME");
+        flags.add("--name=" + (name != null ? name : hostName() + "-" + service.id()));
+        CommandSpec ofService = Objects.requireNonNull(spec.mixins().get("service"));
+        for (OptionSpec option : parsed.matchedOptionsSet()) {
+            if (ofService.findOption(option.longestName()) != null) {
+                option.originalStringValues().forEach(value -> flags.add(option.longestName() + "=" + value));
+            } else if (!OF_OWN_AGENT.contains(option.longestName())) {
+                throw usage(option.longestName() + " contradicts --join: an agent takes --certs-dir and --agent-user");
+            }
+        }
+        for (String refused : List.of("role", "config-file", "help", "version")) {
+            if (has(agentFlags, refused)) {
+                throw usage("--" + refused + " is not for the agent of a command");
+            }
+        }
+        if (!has(agentFlags, "log-level") && orVariable(null, "ROLLCALL_LOG_LEVEL") == null) {
+            flags.add("--log-level=warn");
+        }
+        flags.addAll(agentFlags);
+        String directory = orVariable(dataDirectory, "ROLLCALL_DATA_DIR");
+        return new OwnAgent(
+                flags,
+                directory == null ? null : Path.of(directory),
+                orVariable(listenUrls, "ROLLCALL_LISTEN_CLIENT_URLS"),
+                this::report);
+    }
+
+    private static boolean has(List<String> flags, String name) {
+        return flags.stream().anyMatch(flag -> flag.matches("--?" + name + "(=.*)?"));
+    }
+
+    private static @Nullable String orVariable(@Nullable String given, String variable) {
+        String value = System.getenv().getOrDefault(variable, "").strip();
+        return given != null || value.isEmpty() ? given : value;
+    }
+
+    private static String hostName() {
+        try {
+            // The JDK resolves the name, which can fail or take seconds.
+            Path kernel = Path.of("/proc/sys/kernel/hostname");
+            return Files.exists(kernel)
+                    ? Files.readString(kernel).strip()
+                    : InetAddress.getLocalHost().getHostName();
+        } catch (IOException e) {
+            throw new CommandException("the name of this host is unknown: set --name");
+        }
+    }
+}

@@ -1,0 +1,172 @@
+package dev.rollcall.agent.cli.run;
+
+import dev.rollcall.net.Backoff;
+import io.vertx.core.transport.Transport;
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client agent for one command, with the service in its flags. It is a process of its own, so it has the JVM options and the
+ * orderly stop of any agent: SIGTERM drains and deregisters the service. It is started again if it ends.
+ *
+ * <p>It listens on a unix socket, which needs no free port and shows that the start has succeeded. Without Netty's native
+ * transport it has the usual port instead, and counts as started after some seconds.
+ */
+public final class OwnAgent implements Registration {
+    private static final long POLL_MS = 20;
+    private static final long START_WITHOUT_SOCKET_MS = 5_000;
+
+    /** The agent has ended before it listened, and has printed why. */
+    public static final class NotStartedException extends RuntimeException {
+        private final int exitCode;
+
+        NotStartedException(int exitCode) {
+            super("the agent has ended with exit code " + exitCode + ", so the command was not started");
+            this.exitCode = exitCode;
+        }
+
+        public int exitCode() {
+            return exitCode;
+        }
+    }
+
+    private final List<String> flags;
+    private final @Nullable Path dataDirectory;
+    private final @Nullable String listenUrls;
+    private final Consumer<String> report;
+    private final CompletableFuture<Void> listening = new CompletableFuture<>();
+    private final CountDownLatch stop = new CountDownLatch(1);
+    private CompletableFuture<Void> ended = CompletableFuture.completedFuture(null);
+    private @Nullable ChildProcess agent;
+
+    /**
+     * @param dataDirectory null for a temporary one
+     * @param listenUrls null for no port
+     */
+    public OwnAgent(
+            List<String> flags, @Nullable Path dataDirectory, @Nullable String listenUrls, Consumer<String> report) {
+        this.flags = flags;
+        this.dataDirectory = dataDirectory;
+        this.listenUrls = listenUrls;
+        this.report = report;
+    }
+
+    @Override
+    public CompletableFuture<?> open() {
+        Path directory;
+        try {
+            directory = dataDirectory == null
+                    ? Files.createTempDirectory("rollcall-run-")
+                    : Files.createDirectories(dataDirectory.toAbsolutePath());
+        } catch (IOException e) {
+            return CompletableFuture.failedFuture(new UncheckedIOException(
+                    "cannot create the directory " + e.getMessage() + " for the agent: set --data-dir", e));
+        }
+        ended = CompletableFuture.runAsync(() -> keepRunning(directory), task -> new Thread(task, "agent").start());
+        return listening;
+    }
+
+    private void keepRunning(Path directory) {
+        Backoff backoff = new Backoff(1_000, 30_000, new Random());
+        try {
+            do {
+                int exitCode = runOnce(directory, backoff);
+                if (listening.completeExceptionally(new NotStartedException(exitCode)) || stop.getCount() == 0) {
+                    return;
+                }
+                report.accept("the agent has ended with exit code " + exitCode + "; starting it again");
+            } while (!stop.await(backoff.nextDelayMs(), TimeUnit.MILLISECONDS));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            if (dataDirectory == null) {
+                delete(directory);
+            }
+        }
+    }
+
+    private int runOnce(Path directory, Backoff backoff) throws InterruptedException {
+        Transport transport = Transport.nativeTransport();
+        Path socket = transport != null && transport.available() ? directory.resolve("run.sock") : null;
+        try (ChildProcess process = start(directory, socket)) {
+            for (long ms = 0;
+                    process.isAlive() && (socket == null ? ms < START_WITHOUT_SOCKET_MS : !Files.exists(socket));
+                    ms += POLL_MS) {
+                Thread.sleep(POLL_MS);
+            }
+            if (process.isAlive()) {
+                listening.complete(null);
+                backoff.reset();
+            }
+            return process.exit().join();
+        } catch (IOException e) {
+            report.accept("cannot start the agent: " + e.getMessage());
+            return 1;
+        }
+    }
+
+    private synchronized ChildProcess start(Path directory, @Nullable Path socket) throws IOException {
+        List<String> urls = new ArrayList<>(listenUrls == null ? List.of() : List.of(listenUrls));
+        if (socket != null) {
+            Files.deleteIfExists(socket);
+            urls.add("unix://" + socket);
+        }
+        List<String> command = new ArrayList<>(Launcher.rollcall());
+        command.addAll(List.of("agent", "--role=client", "--data-dir=" + directory));
+        if (!urls.isEmpty()) {
+            command.add("--listen-client-urls=" + String.join(",", urls));
+        }
+        command.addAll(flags);
+        ProcessBuilder builder = new ProcessBuilder(command).inheritIO().redirectInput(new File("/dev/null"));
+        // systemd expects the notifications of the command.
+        builder.environment().remove("NOTIFY_SOCKET");
+        ChildProcess started = ChildProcess.start(builder);
+        agent = started;
+        if (stop.getCount() == 0) {
+            started.signal("TERM");
+        }
+        return started;
+    }
+
+    @Override
+    public void processStarted() {
+        // The checks of the agent find it.
+    }
+
+    @Override
+    public synchronized CompletableFuture<?> drain() {
+        if (stop.getCount() > 0 && agent != null) {
+            agent.signal("TERM");
+        }
+        stop.countDown();
+        return ended;
+    }
+
+    @Override
+    public void close() {
+        drain().join();
+    }
+
+    private void delete(Path directory) {
+        try (Stream<Path> files = Files.walk(directory)) {
+            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                Files.delete(file);
+            }
+        } catch (IOException | UncheckedIOException e) {
+            report.accept("cannot delete " + directory + ": " + e.getMessage());
+        }
+    }
+}
