@@ -47,6 +47,7 @@
     <!-- The catalog uses classes of Hazelcast that are not its public API: EmbeddedHazelcastTest tells whether they still fit. -->
     <hazelcast.version>5.7.0</hazelcast.version>
     <re2j.version>1.8</re2j.version>
+    <freemarker.version>2.3.35</freemarker.version>
     <bouncycastle.version>1.86</bouncycastle.version>
     <jjwt.version>0.13.0</jjwt.version>
     <jmh.version>1.37</jmh.version>
@@ -280,6 +281,11 @@
         <groupId>com.google.code.gson</groupId>
         <artifactId>gson</artifactId>
         <version>2.14.0</version>
+      </dependency>
+      <dependency>
+        <groupId>org.freemarker</groupId>
+        <artifactId>freemarker</artifactId>
+        <version>${freemarker.version}</version>
       </dependency>
       <dependency>
         <groupId>com.google.re2j</groupId>

@@ -1,0 +1,122 @@
+package dev.rollcall.agent.cli;
+
+import dev.rollcall.agent.base.Signals;
+import dev.rollcall.agent.cli.template.Agents;
+import dev.rollcall.agent.cli.template.Feeds;
+import dev.rollcall.agent.cli.template.OutputFile;
+import dev.rollcall.agent.cli.template.Updater;
+import dev.rollcall.agent.client.Endpoint;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "template",
+        modelTransformer = LastingCommand.WithoutFormat.class,
+        description = {
+            "Keeps a file up to date with the instances of services.",
+            "The template is written in FreeMarker, with the functions service(NAME) and services()."
+                    + " SIGHUP reads it again."
+        },
+        footer = {"", "Example: rollcall template web.ftl --to web.conf --exec 'nginx -s reload'"})
+final class TemplateCommand extends LastingCommand {
+    @Parameters(paramLabel = "FILE", description = "the template")
+    private Path template = Path.of("");
+
+    @Option(names = "--to", paramLabel = "OUT", description = "file to write (default with --once: standard output)")
+    private @Nullable Path to;
+
+    @Option(
+            names = "--exec",
+            paramLabel = "COMMAND",
+            description = "shell command to run after each change; it is repeated until it succeeds")
+    private @Nullable String exec;
+
+    @Option(
+            names = "--exec-timeout",
+            paramLabel = "TIME",
+            converter = Time.class,
+            description = "time after which that command is killed (default: 30s)")
+    private @Nullable Duration execTimeout;
+
+    @Option(names = "--once", description = "writes the file once and exits")
+    private boolean once;
+
+    @Option(
+            names = "--wait",
+            paramLabel = "TIME",
+            converter = Time.class,
+            description = "writes after this time without a change, and at the latest after ten times as long"
+                    + " (default: 200ms)")
+    private @Nullable Duration wait;
+
+    @Option(
+            names = "--empty-delay",
+            paramLabel = "TIME",
+            converter = Time.class,
+            description =
+                    "time for which an empty list must last if it is the first one of a connection (default: 10s)")
+    private Duration emptyDelay = Duration.ofSeconds(10);
+
+    @Override
+    public Integer call() throws InterruptedException {
+        requireConsistentOptions();
+        List<Endpoint> endpoints = endpoints();
+        request(http -> http); // Wrong certificates and passwords are errors at the start.
+        try (Feeds feeds = new Feeds(
+                new Agents(endpoints.size(), (agent, path) -> open(endpoints.get(agent), path)),
+                emptyDelay,
+                this::report)) {
+            Updater updater = new Updater(template, feeds, this::report);
+            if (to == null) {
+                out().print(updater.renderOnce("", false));
+                return 0;
+            }
+            OutputFile file = new OutputFile(to, exec, execTimeout == null ? Duration.ofSeconds(30) : execTimeout);
+            if (Files.exists(to) && Files.exists(template) && Files.isSameFile(template, to)) {
+                throw usage("--to is the template itself");
+            }
+            if (once) {
+                file.write(updater.renderOnce(file.name(), file.hasContent()));
+                file.runPendingCommand();
+            } else {
+                List.of("TERM", "INT").forEach(signal -> Signals.handle(signal, updater::stop));
+                Signals.handle("HUP", updater::reload);
+                updater.follow(file, wait == null ? Duration.ofMillis(200) : wait);
+            }
+            return 0;
+        } catch (IOException e) {
+            throw new CommandException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void requireConsistentOptions() {
+        if (to == null && (!once || exec != null)) {
+            throw usage(once ? "--exec needs --to" : "give --to, or --once to print the result");
+        }
+        if (exec != null && exec.isBlank()) {
+            throw usage("--exec is empty");
+        }
+        if (execTimeout != null && (exec == null || execTimeout.isZero())) {
+            throw usage("--exec-timeout needs --exec, and must not be 0");
+        }
+        if (wait != null && once) {
+            throw usage("--wait and --once contradict each other");
+        }
+    }
+
+    private InputStream open(Endpoint endpoint, String path) throws IOException {
+        try {
+            return request(http -> http.events(endpoint, path));
+        } catch (CommandException e) {
+            throw new IOException(e.line(), e);
+        }
+    }
+}

@@ -1,0 +1,146 @@
+package dev.rollcall.agent.cli.template;
+
+import dev.rollcall.net.text.HostNames;
+import dev.rollcall.net.text.TextFile;
+import freemarker.core.ParseException;
+import freemarker.core.TemplateClassResolver;
+import freemarker.template.Configuration;
+import freemarker.template.SimpleObjectWrapper;
+import freemarker.template.Template;
+import freemarker.template.TemplateException;
+import freemarker.template.TemplateExceptionHandler;
+import freemarker.template.TemplateMethodModelEx;
+import freemarker.template.TemplateModelException;
+import freemarker.template.TemplateScalarModel;
+import java.io.IOException;
+import java.io.Writer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/** A template in FreeMarker's language. It can read lists of services, but no Java classes and no other files. */
+final class ConfigTemplate {
+    static final int MAX_OUTPUT_CHARS = 16 << 20;
+
+    /** Returns the lists that a template asks for. */
+    interface Lists {
+        /**
+         * @param service {@link Feed#NAMES} for the names of all services
+         * @throws IOException if the template asks for too many
+         */
+        List<Object> of(String service) throws IOException;
+    }
+
+    private final Path file;
+    private final Template template;
+
+    private ConfigTemplate(Path file, Template template) {
+        this.file = file;
+        this.template = template;
+    }
+
+    /**
+     * Reads a template. Messages of exceptions name the file and the line.
+     *
+     * @param outputName selects the escaping; empty to use the name of the template without {@code .ftl}
+     */
+    static ConfigTemplate read(Path file, String outputName) throws IOException {
+        String text = TextFile.decode(file, TextFile.bytes(file, TextFile.MAX_MIB));
+        String name = String.valueOf(file.getFileName());
+        if (text.isBlank()) {
+            throw new IOException(file + " is empty");
+        }
+        // FreeMarker would copy these actions into the file, without an error.
+        int foreign = text.contains("${") || text.contains("<#") ? -1 : text.indexOf("{{");
+        if (foreign >= 0) {
+            throw new IOException(
+                    file + ":" + text.substring(0, foreign + 1).lines().count()
+                            + ": templates are in FreeMarker's language: write <#list service(\"web\") as i>${i.address}</#list>");
+        }
+        Configuration settings = new Configuration(Configuration.VERSION_2_3_34);
+        settings.setObjectWrapper(new SimpleObjectWrapper(Configuration.VERSION_2_3_34));
+        settings.setNewBuiltinClassResolver(TemplateClassResolver.ALLOWS_NOTHING_RESOLVER);
+        settings.setTemplateExceptionHandler(TemplateExceptionHandler.RETHROW_HANDLER);
+        settings.setLogTemplateExceptions(false);
+        settings.setAttemptExceptionReporter((handled, environment) -> {});
+        settings.setWrapUncheckedExceptions(true);
+        settings.setShowErrorTips(false);
+        settings.setInterpolationSyntax(Configuration.DOLLAR_INTERPOLATION_SYNTAX);
+        settings.setLocale(Locale.US);
+        settings.setNumberFormat("c");
+        settings.setBooleanFormat("c");
+        settings.setURLEscapingCharset("UTF-8");
+        settings.setRegisteredCustomOutputFormats(Escaping.ALL);
+        settings.setOutputFormat(Escaping.ofFile(outputName.isEmpty() ? name.replaceFirst("\\.ftl$", "") : outputName));
+        try {
+            return new ConfigTemplate(file, new Template(name, text, settings));
+        } catch (ParseException e) {
+            throw error(file, e.getLineNumber(), e.getEditorMessage(), e);
+        }
+    }
+
+    /** @throws IOException for an error in the template */
+    String render(Lists lists) throws IOException {
+        TemplateMethodModelEx service = arguments -> {
+            if (arguments.size() != 1 || !(arguments.get(0) instanceof TemplateScalarModel name)) {
+                throw new TemplateModelException("service needs one name, as in service(\"web\")");
+            }
+            if (!HostNames.isLabel(name.getAsString())) {
+                throw new TemplateModelException(HostNames.noLabel("service name", name.getAsString()));
+            }
+            return list(lists, name.getAsString());
+        };
+        TemplateMethodModelEx services = arguments -> {
+            if (!arguments.isEmpty()) {
+                throw new TemplateModelException("services() takes no arguments: use service(\"web\") for one");
+            }
+            return list(lists, Feed.NAMES);
+        };
+        LimitedWriter out = new LimitedWriter();
+        try {
+            template.process(Map.of("service", service, "services", services), out);
+        } catch (TemplateException e) {
+            String blamed = e.getBlamedExpressionString();
+            String message = e.getMessageWithoutStackTop().split("\n----|\n==> |\n\nThe blamed", 2)[0];
+            throw error(
+                    file,
+                    e.getLineNumber() == null ? 1 : e.getLineNumber(),
+                    message + (blamed == null ? "" : " " + blamed),
+                    e);
+        } catch (StackOverflowError e) {
+            throw new IOException(file + ": a macro or function calls itself without end", e);
+        }
+        return out.text.toString();
+    }
+
+    private static List<Object> list(Lists lists, String service) throws TemplateModelException {
+        try {
+            return lists.of(service);
+        } catch (IOException e) {
+            throw new TemplateModelException(e.getMessage());
+        }
+    }
+
+    private static IOException error(Path file, int line, String message, Exception cause) {
+        return new IOException(file + ":" + line + ": " + message.strip().replaceAll("\\s+", " "), cause);
+    }
+
+    private final class LimitedWriter extends Writer {
+        private final StringBuilder text = new StringBuilder();
+
+        @Override
+        public void write(char[] characters, int offset, int length) throws IOException {
+            if (text.length() + length > MAX_OUTPUT_CHARS) {
+                throw new IOException(file + ": the result is longer than " + MAX_OUTPUT_CHARS + " characters");
+            }
+            text.append(characters, offset, length);
+        }
+
+        @Override
+        public void flush() {}
+
+        @Override
+        public void close() {}
+    }
+}

@@ -1,0 +1,215 @@
+package dev.rollcall.agent.cli.template;
+
+import dev.rollcall.net.Authority;
+import dev.rollcall.net.Backoff;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.io.BufferedInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Follows the endpoints of one service, or the names of all services, by an event stream on a thread of its own. After a
+ * failure or an unreliable list it asks the next agent. Thread-safe.
+ */
+final class Feed implements AutoCloseable {
+    /** In place of the name of a service. */
+    static final String NAMES = "";
+
+    private static final int MAX_EVENT_BYTES = 16 << 20;
+
+    private final String service;
+    private final Agents agents;
+    private final Duration emptyDelay;
+    private final Runnable changed;
+    private final KnownList list;
+    private final Backoff backoff = new Backoff(200, 3_000, new Random());
+
+    /** Counts the doubts, so that the timer of one does not end the next. */
+    private long doubts;
+
+    private int failures;
+    private @Nullable String problem;
+    private volatile boolean closed;
+
+    /** @param changed runs after a change of the list or the problem */
+    Feed(String service, Agents agents, boolean inFile, Duration emptyDelay, Runnable changed) {
+        this.service = service;
+        this.agents = agents;
+        this.emptyDelay = emptyDelay;
+        this.changed = changed;
+        this.list = new KnownList(service.equals(NAMES), inFile);
+    }
+
+    void start() {
+        Thread thread = new Thread(this::follow, "feed " + service);
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    synchronized @Nullable List<Object> get() {
+        return list.get();
+    }
+
+    /** Returns why the list is not kept up to date; null if it is, or until each agent has failed. */
+    synchronized @Nullable String problem() {
+        return failures >= agents.count() ? problem : null;
+    }
+
+    /** The stream ends with its next event or heartbeat. */
+    @Override
+    public void close() {
+        closed = true;
+    }
+
+    private void follow() {
+        String path = "/v1/services" + (service.equals(NAMES) ? "" : "/" + service);
+        for (int agent = 0; !closed; agent = (agent + 1) % agents.count()) {
+            try (InputStream stream = agents.streams().open(agent, path)) {
+                read(new BufferedInputStream(stream));
+            } catch (IOException e) {
+                failed(String.valueOf(e.getMessage()));
+            } catch (RuntimeException e) {
+                failed("the agent sent an invalid list: " + e);
+            }
+            try {
+                Thread.sleep(backoff.nextDelayMs());
+            } catch (InterruptedException e) {
+                return;
+            }
+        }
+    }
+
+    /** An agent sends the data of an event in one line. */
+    private void read(InputStream stream) throws IOException {
+        SortedSet<String> names = new TreeSet<>();
+        boolean hasList = false;
+        while (!closed) {
+            String line = readLine(stream);
+            if (line.startsWith("data:")) {
+                JsonObject event = new JsonObject(line.substring("data:".length()));
+                received(event, service.equals(NAMES) ? names(event, names) : endpoints(event));
+                hasList = true;
+                backoff.reset();
+            } else if (line.equals(":") && !hasList) {
+                throw new IOException("the agent has no list yet: it has no contact with the quorum");
+            }
+        }
+    }
+
+    private static String readLine(InputStream stream) throws IOException {
+        ByteArrayOutputStream line = new ByteArrayOutputStream();
+        for (int next = readByte(stream); next != '\n'; next = readByte(stream)) {
+            if (next < 0) {
+                throw new IOException("the connection to the agent has ended");
+            }
+            if (line.size() == MAX_EVENT_BYTES) {
+                throw new IOException("a list is larger than " + MAX_EVENT_BYTES + " bytes");
+            }
+            line.write(next);
+        }
+        return line.toString(StandardCharsets.UTF_8).strip();
+    }
+
+    private static int readByte(InputStream stream) {
+        try {
+            return stream.read();
+        } catch (IOException brokenOrSilent) {
+            return -1;
+        }
+    }
+
+    private synchronized void received(JsonObject event, List<Object> items) throws IOException {
+        boolean stale = event.getBoolean("stale", false);
+        if (stale || event.getBoolean("incomplete", false)) {
+            list.offerUnreliable(items);
+            throw new IOException(
+                    stale
+                            ? "the agent has lost contact with the quorum"
+                            : "the agent lacks the memory for all instances");
+        }
+        if (event.getBoolean("reset", false)) {
+            list.distrust();
+        }
+        List<Object> before = list.get();
+        if (list.offer(items)) {
+            long doubt = ++doubts;
+            CompletableFuture.delayedExecutor(emptyDelay.toMillis(), TimeUnit.MILLISECONDS, Runnable::run)
+                    .execute(() -> confirm(doubt));
+        }
+        if (failures > 0 || !Objects.equals(before, list.get())) {
+            changed.run();
+        }
+        failures = 0;
+    }
+
+    private synchronized void confirm(long doubt) {
+        if (doubt == doubts) {
+            list.confirm();
+            changed.run();
+        }
+    }
+
+    private synchronized void failed(String reason) {
+        list.distrust();
+        problem = reason;
+        // Later failures wake no update, so that an outage does not delay the changes of other lists.
+        if (failures < agents.count()) {
+            failures++;
+            changed.run();
+        }
+    }
+
+    /** Events after the first one contain only the changes. */
+    private static List<Object> names(JsonObject event, SortedSet<String> names) {
+        if (event.getBoolean("reset", false)) {
+            names.clear();
+        }
+        event.getJsonArray("removed", new JsonArray()).forEach(name -> names.remove((String) name));
+        objects(event.getJsonArray("services")).forEach(summary -> names.add(summary.getString("name")));
+        return List.copyOf(names);
+    }
+
+    /** As for gateways, a service without a port is no endpoint. */
+    private static List<Object> endpoints(JsonObject event) {
+        return objects(event.getJsonArray("endpoints"))
+                .filter(record -> record.getInteger("port", 0) != 0)
+                .sorted(Comparator.comparing(record -> record.getString("id")))
+                .<Object>map(Feed::endpoint)
+                .toList();
+    }
+
+    private static Map<String, Object> endpoint(JsonObject record) {
+        return new TreeMap<>(Map.<String, Object>of(
+                "id", record.getString("id"),
+                "address", record.getString("address"),
+                "port", record.getInteger("port"),
+                "hostport", new Authority(record.getString("address"), record.getInteger("port")).toString(),
+                "status", record.getString("status"),
+                "zone", record.getString("zone", ""),
+                "weight", record.getInteger("weight"),
+                "tags", record.getJsonArray("tags", new JsonArray()).stream().toList(),
+                "meta",
+                        new TreeMap<>(
+                                record.getJsonObject("meta", new JsonObject()).getMap())));
+    }
+
+    private static Stream<JsonObject> objects(JsonArray array) {
+        return array.stream().map(JsonObject.class::cast);
+    }
+}

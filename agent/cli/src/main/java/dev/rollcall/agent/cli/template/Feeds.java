@@ -1,0 +1,132 @@
+package dev.rollcall.agent.cli.template;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Follows the lists that a template uses. Which ones it uses shows when it is rendered. One thread, except for {@link #wake}. */
+public final class Feeds implements AutoCloseable {
+    /** Each list needs a connection and a thread. */
+    static final int MAX_LISTS = 500;
+
+    private final Agents agents;
+    private final Duration emptyDelay;
+    private final Consumer<String> report;
+    private final Map<String, Feed> feeds = new LinkedHashMap<>();
+    private final BlockingQueue<Boolean> changes = new ArrayBlockingQueue<>(1);
+    private boolean outage;
+
+    public Feeds(Agents agents, Duration emptyDelay, Consumer<String> report) {
+        this.agents = agents;
+        this.emptyDelay = emptyDelay;
+        this.report = report;
+    }
+
+    /**
+     * Renders a template; returns null while one of its lists is missing.
+     *
+     * @param inFile whether the output has the lists of an earlier run
+     */
+    @Nullable
+    String render(ConfigTemplate template, boolean inFile) throws IOException {
+        Map<String, List<Object>> used = new LinkedHashMap<>();
+        Set<String> missing = new HashSet<>();
+        String text;
+        try {
+            text = template.render(service -> {
+                if (!used.containsKey(service)) {
+                    if (used.size() == MAX_LISTS) {
+                        throw new IOException("a template may use at most " + MAX_LISTS + " services");
+                    }
+                    List<Object> list = feeds.computeIfAbsent(service, name -> start(name, inFile))
+                            .get();
+                    if (list == null) {
+                        missing.add(service);
+                    }
+                    used.put(service, list == null ? List.of() : list);
+                }
+                return Objects.requireNonNull(used.get(service));
+            });
+        } catch (IOException e) {
+            // The empty list in place of a missing one may be the cause.
+            if (missing.isEmpty()) {
+                throw e;
+            }
+            return null;
+        } finally {
+            // A result that is not complete may have skipped lists that the next one needs.
+            if (feeds.size() > 2 * MAX_LISTS) {
+                retain(used.keySet());
+            }
+        }
+        if (!missing.isEmpty()) {
+            return null;
+        }
+        retain(used.keySet());
+        return text;
+    }
+
+    private Feed start(String service, boolean inFile) {
+        Feed feed = new Feed(service, agents, inFile, emptyDelay, this::wake);
+        feed.start();
+        return feed;
+    }
+
+    private void retain(Set<String> services) {
+        feeds.forEach((service, feed) -> {
+            if (!services.contains(service)) {
+                feed.close();
+            }
+        });
+        feeds.keySet().retainAll(services);
+    }
+
+    /** Returns why no agent sends a list that is missing; null if there is no such reason. */
+    @Nullable
+    String whyMissing() {
+        return feeds.values().stream()
+                .filter(feed -> feed.get() == null)
+                .map(Feed::problem)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Reports the start and the end of an outage. */
+    void reportOutage() {
+        String problem = feeds.values().stream()
+                .map(Feed::problem)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse(null);
+        if (outage != (problem != null)) {
+            report.accept(problem == null ? "the lists are current again" : "no current list: " + problem);
+        }
+        outage = problem != null;
+    }
+
+    /** Ends {@link #awaitChange}. */
+    void wake() {
+        changes.offer(true);
+    }
+
+    /** Returns false after the timeout. */
+    boolean awaitChange(long timeoutNanos) throws InterruptedException {
+        return changes.poll(timeoutNanos, TimeUnit.NANOSECONDS) != null;
+    }
+
+    @Override
+    public void close() {
+        retain(Set.of());
+    }
+}
