@@ -78,7 +78,7 @@ class ExampleConfigsIT {
         // All instances have the same port.
         HttpServer one = serve("one", "127.0.0.1", ports.get(1));
         HttpServer two = serve("two", "127.0.0.2", ports.get(1));
-        String config = Files.readString(EXAMPLES.resolve("nginx/nginx.conf"))
+        String config = Files.readString(EXAMPLES.resolve("nginx/dns.conf"))
                 .replace("127.0.0.1:8000", "127.0.0.1:" + port)
                 .replace("$service:8080", "$service:" + ports.get(1))
                 .replace("127.0.0.1:8600", "127.0.0.1:" + agent.dnsPort())
