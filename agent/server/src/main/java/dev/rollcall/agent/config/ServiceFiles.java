@@ -30,17 +30,36 @@ public final class ServiceFiles {
     private static final int MAX_TOTAL_MIB = 4;
     private static final int MAX_READS = 4;
 
-    private ServiceFiles() {}
+    /** Parsing takes up to 200 times the size of a text, and the running agent needs most of its heap. */
+    private static final int HEAP_PER_CHARACTER = 512;
+
+    private final long maxCharacters;
+
+    private ServiceFiles(long maxCharacters) {
+        this.maxCharacters = maxCharacters;
+    }
+
+    /** Returns the reader for the start, when the whole heap is free. */
+    public static ServiceFiles atStart() {
+        return new ServiceFiles(Long.MAX_VALUE);
+    }
+
+    /** Returns a reader that refuses files that could exhaust the heap of a running agent. */
+    public static ServiceFiles atReload(long heapBytes) {
+        return new ServiceFiles(heapBytes / HEAP_PER_CHARACTER);
+    }
 
     /**
      * Returns the text of each file, in the order of their names.
      *
      * @param warnings receives a warning for each file that may be meant to be read, but is not
      */
-    public static SortedMap<Path, String> read(Path path, List<String> warnings) throws ConfigException {
+    public SortedMap<Path, String> read(Path path, List<String> warnings) throws ConfigException {
         try {
             if (!Files.isDirectory(path)) {
-                return new TreeMap<>(Map.of(path, text(path)));
+                String text = text(path);
+                requireSize(path, text.length());
+                return new TreeMap<>(Map.of(path, text));
             }
             // Two equal results show that no update was in progress.
             SortedMap<Path, String> texts = directory(path, warnings);
@@ -59,7 +78,7 @@ public final class ServiceFiles {
         }
     }
 
-    private static SortedMap<Path, String> directory(Path path, List<String> warnings) throws IOException {
+    private SortedMap<Path, String> directory(Path path, List<String> warnings) throws IOException {
         Path directory = Files.isDirectory(path.resolve(CONFIG_MAP_DATA)) ? path.resolve(CONFIG_MAP_DATA) : path;
         List<Path> entries;
         try (Stream<Path> all = Files.list(directory)) {
@@ -85,12 +104,20 @@ public final class ServiceFiles {
             }
             String text = text(file);
             size += text.length();
-            if (size > MAX_TOTAL_MIB << 20) {
-                throw new IOException("the files in " + path + " are larger than " + MAX_TOTAL_MIB + " MiB together");
-            }
+            requireSize(path, size);
             texts.put(shown, text);
         }
         return texts;
+    }
+
+    private void requireSize(Path path, long characters) throws IOException {
+        if (characters > MAX_TOTAL_MIB << 20) {
+            throw new IOException("the files in " + path + " are larger than " + MAX_TOTAL_MIB + " MiB together");
+        }
+        if (characters > maxCharacters) {
+            throw new IOException(path + " has more than the " + (maxCharacters >> 10)
+                    + " KiB that the heap of this agent allows for a reload: restart it with more memory");
+        }
     }
 
     private static String text(Path file) throws IOException {

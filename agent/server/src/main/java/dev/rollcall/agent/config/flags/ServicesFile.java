@@ -49,7 +49,7 @@ final class ServicesFile {
                 if (name.isBlank()) {
                     throw new ConfigException("is empty: name a file or a directory");
                 }
-                return parse(ServiceFiles.read(Path.of(name), warnings), warnings);
+                return parse(ServiceFiles.atStart().read(Path.of(name), warnings), warnings);
             });
         }
 
@@ -64,7 +64,8 @@ final class ServicesFile {
                 throw new ConfigException(
                         path + " is a pipe or device, which is read only at the start: restart the agent");
             }
-            Map<Path, String> texts = ServiceFiles.read(path, warnings);
+            Map<Path, String> texts =
+                    ServiceFiles.atReload(Runtime.getRuntime().maxMemory()).read(path, warnings);
             for (Map.Entry<Path, String> text : texts.entrySet()) {
                 if (text.getValue().isBlank()) {
                     throw new ConfigException(text.getKey()

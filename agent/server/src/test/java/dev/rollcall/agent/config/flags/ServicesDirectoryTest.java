@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.config.ServiceFiles;
 import dev.rollcall.agent.config.ServiceSource;
 import dev.rollcall.registry.model.ServiceDefinition;
 import java.io.IOException;
@@ -94,7 +95,15 @@ class ServicesDirectoryTest {
         for (int i = 0; i < 5; i++) {
             Files.writeString(dir.resolve(i + ".yaml"), "#".repeat(1 << 20));
         }
-        assertRefused(source, "the files in " + dir + " are larger than 4 MiB together");
+        String line = assertThrows(ConfigException.class, () -> source(dir)).line();
+        assertTrue(line.endsWith("are larger than 4 MiB together"), line);
+        for (Path path : List.of(dir, dir.resolve("0.yaml"))) {
+            line = assertThrows(
+                            ConfigException.class,
+                            () -> ServiceFiles.atReload(32 << 20).read(path, warnings))
+                    .line();
+            assertTrue(line.startsWith(path + " has more than the 64 KiB that the heap of this agent allows"), line);
+        }
         for (int i = 5; i <= 1_000; i++) {
             Files.createFile(dir.resolve(i + ".yaml"));
         }
