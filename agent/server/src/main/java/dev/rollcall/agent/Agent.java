@@ -402,7 +402,7 @@ public final class Agent {
                 isRemoved() ? Duration.ZERO : config.discovery().drainDelay());
         // First, because the cluster waits for an election if the leader is killed during a later step.
         steps.run(Step.LEADERSHIP, created.role()::transferLeadership);
-        steps.await(Step.SERVICES, created.discovery().registry().stop());
+        steps.await(Step.SERVICES, created.discovery().stop());
         // After the services of this agent, so that their end is recorded.
         steps.await(Step.HISTORY, created.discovery().history().stop());
         steps.await(Step.CALLS, connections.drain());
