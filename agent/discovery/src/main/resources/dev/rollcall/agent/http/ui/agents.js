@@ -1,5 +1,5 @@
 // All agents of the cluster, or those whose clients use a service.
-import { get, RequestError } from './api.js';
+import { request, RequestError } from './api.js';
 import { chips, compareNames, count, h, hasWords, moment, notice, search, showMore, update } from './dom.js';
 import { problem } from './override.js';
 
@@ -12,7 +12,7 @@ const NAMES = 5;
 const ROLES = ['voter', 'learner', 'client'];
 
 /**
- * @typedef {{ id: string, address: string, role: string, zone: string, version: string, state: string, started: string,
+ * @typedef {{ id: string, address: string, role: string, zone: string, version: string, state: string, started: string | null,
  *     vanished?: string, services: string[], instances: number }} Agent
  */
 
@@ -23,7 +23,7 @@ const ROLES = ['voter', 'learner', 'client'];
  */
 async function read(service) {
   /** @type {{ agents: Agent[] }} */
-  const { agents } = await get(service ? `v1/services/${encodeURIComponent(service)}/consumers` : 'v1/agents');
+  const { agents } = await request('GET', service ? `v1/services/${encodeURIComponent(service)}/consumers` : 'v1/agents');
   /** @param {Agent} agent */
   const rank = agent => (agent.state === 'vanished' ? -1 : ROLES.indexOf(agent.role));
   return agents.sort((a, b) => rank(a) - rank(b) || compareNames(a.id, b.id));
@@ -42,10 +42,11 @@ function firstOf(names, render) {
 function agentRow({ agent, own }) {
   /** @type {(label: string, text: string, style?: string) => HTMLElement} */
   const cell = (label, text, style = '') => h('td', { class: `${style} ${text ? '' : 'zero'}`, 'data-label': label }, text || '–');
+  const since = agent.state === 'vanished' ? agent.vanished : agent.started;
   return h('tr', {},
     h('th', { scope: 'row' }, agent.id, own && h('small', {}, 'this agent')),
     h('td', { class: 'state' }, h('span', { class: `pill ${agent.state}` }, agent.state),
-      h('small', {}, `since ${moment(agent.vanished ?? agent.started)}`)),
+      since && h('small', {}, `since ${moment(since)}`)),
     cell('', agent.role),
     cell('', agent.address, 'address'),
     cell('zone ', agent.zone),

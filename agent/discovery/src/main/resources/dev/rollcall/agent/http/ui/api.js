@@ -4,8 +4,8 @@ import { h, plain } from './dom.js';
 /** The agent may be behind a proxy that serves it below a path of its own. */
 const ROOT = new URL('..', document.baseURI);
 const TIMEOUT_MS = 10_000;
-/** The agent waits about 10 s for the owner of an instance. */
-const CHANGE_TIMEOUT_MS = 20_000;
+/** The agent waits about 10 s for the owner of an instance, or for the list of agents. */
+const LONG_TIMEOUT_MS = 20_000;
 /** The agent sends a heartbeat every 15 s. */
 const SILENCE_MS = 20_000;
 const RETRY_MS = [500, 1_000, 2_000, 5_000];
@@ -54,9 +54,9 @@ export async function get(path) {
   return (await send(path, { signal: AbortSignal.timeout(TIMEOUT_MS) })).json();
 }
 
-/** Sends a request that may involve another agent. */
+/** Sends a request for which the agent may have to wait. */
 export async function request(method, path, body) {
-  return (await send(path, { method, body: body && JSON.stringify(body), signal: AbortSignal.timeout(CHANGE_TIMEOUT_MS) })).json();
+  return (await send(path, { method, body: body && JSON.stringify(body), signal: AbortSignal.timeout(LONG_TIMEOUT_MS) })).json();
 }
 
 /** Calls a method of the JSON gateway. */

@@ -87,8 +87,8 @@ export function instanceCard(card, actions) {
       !instance.external && fact('Lease', `${instance.ttl} s `, open && lease && h('code', {}, lease),
         open && needsLogin && !lease && h('button', { class: 'link', onclick: login }, 'log in to see its ID')),
       users?.registration && fact('Registered by', users.registration),
-      draining && !override && users?.drain && fact('Drained by', users.drain),
-      fact(instance.external ? 'Checked by' : 'Agent', instance.agent.id || '–', local && h('small', {}, ' this agent')),
+      draining && !override?.drain && users?.drain && fact('Drained by', users.drain),
+      !instance.external && fact('Agent', instance.agent.id || '–', local && h('small', {}, ' this agent')),
       instance.tags.length > 0 && fact('Tags', h('span', { class: 'tags' }, instance.tags.map(tag => h('span', {}, tag))))),
     open && details(card, actions),
     error && problem(error));

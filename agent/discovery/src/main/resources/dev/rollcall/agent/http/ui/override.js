@@ -3,8 +3,8 @@ import { login, request, RequestError } from './api.js';
 import { h, moment } from './dom.js';
 
 /**
- * @typedef {{ drain: boolean, weight?: number, tags?: string[], reason?: string, user?: string, agent?: string, since: string,
- *     until?: string }} Override
+ * @typedef {{ reason: string, user: string, agent: string, since: string, until?: string }} Origin
+ * @typedef {{ drain: boolean, weight?: number, tags?: string[], parts: Record<string, Origin> }} Override
  * @typedef {{ service: string, id: string, weight: number, tags: string[], override?: Override }} Changeable
  */
 
@@ -29,14 +29,19 @@ export function problem(error) {
  * @param {Override} override
  * @param {() => void} end
  */
-export function overrideNote({ drain, weight, tags, reason, user, agent, since, until }, end) {
-  const parts = [drain && 'drained', weight && `weight ${weight}`, tags && (tags.length ? `tags ${tags.join(', ')}` : 'no tags')];
-  const source = [user && `by ${user}`, agent && `at ${agent}`, `since ${moment(since)}`, until ? `until ${moment(until)}` : 'no end'];
+export function overrideNote({ weight, tags, parts }, end) {
+  const texts = { drain: 'drained', weight: `weight ${weight}`, tags: tags?.length ? `tags ${tags.join(', ')}` : 'no tags' };
+  /** @type {Map<string, { origin: Origin, what: string[] }>} the parts that one request has set */
+  const changes = new Map();
+  for (const [part, text] of Object.entries(texts).filter(([name]) => parts[name])) {
+    const key = JSON.stringify(parts[part]);
+    changes.set(key, { origin: parts[part], what: [...changes.get(key)?.what ?? [], text] });
+  }
   return h('div', { class: 'override' },
-    h('div', {},
-      h('strong', {}, `Override: ${parts.filter(Boolean).join(' · ')}`),
-      reason && h('p', {}, reason),
-      h('small', {}, source.filter(Boolean).join(' · '))),
+    h('ul', {}, [...changes.values()].map(({ origin: { reason, user, agent, since, until }, what }) => h('li', {},
+      h('strong', {}, what.join(' · ')), reason && ` – ${reason}`,
+      h('small', {}, [user && `by ${user}`, agent && `at agent ${agent}`, `since ${moment(since)}`, until ? `until ${moment(until)}` : 'no end']
+        .filter(Boolean).join(' · '))))),
     h('button', { onclick: end }, 'End override'));
 }
 
@@ -52,7 +57,8 @@ export function drainDialog(instance) {
 }
 
 /**
- * Asks for a weight and tags. Only those that the user changes are overridden.
+ * Asks for a weight and tags. Only those that the user changes are overridden. Without a change, those that are
+ * overridden get the new reason and end.
  *
  * @param {Changeable} instance
  * @returns {Promise<void>} completes when the dialog is closed
@@ -67,10 +73,13 @@ export function changeDialog(instance) {
       ...(weight.value !== String(instance.weight) && { weight: weight.value ? Number(weight.value) : null }),
       ...(tags.value !== shownTags && { tags: String(tags.value).split('\n').map(tag => tag.trim()).filter(Boolean) }),
     };
-    if (Object.keys(fields).length === 0 && !instance.override) {
+    if (Object.keys(fields).length > 0) {
+      return fields;
+    }
+    if (!instance.override?.weight && !instance.override?.tags) {
       throw new Error('Change the weight or the tags.');
     }
-    return fields;
+    return { weight: instance.override.weight, tags: instance.override.tags };
   });
 }
 
@@ -84,11 +93,8 @@ export function changeDialog(instance) {
  * @returns {Promise<void>}
  */
 function ask(instance, action, content, fields) {
-  const until = instance.override?.until;
-  const reason = h('input', { name: 'reason', value: instance.override?.reason, autocomplete: 'off' });
-  const duration = h('input', {
-    name: 'for', autocomplete: 'off', autocapitalize: 'off', placeholder: until ? `ends at ${moment(until)}` : 'no end',
-  });
+  const reason = h('input', { name: 'reason', autocomplete: 'off' });
+  const duration = h('input', { name: 'for', autocomplete: 'off', autocapitalize: 'off', placeholder: 'no end' });
   const outcome = h('div');
   const button = h('button', { class: 'primary' }, action);
 
@@ -102,6 +108,10 @@ function ask(instance, action, content, fields) {
       await request('POST', `${instancePath(instance)}/override`, { ...fields(), reason: reason.value.trim(), ...(end && { for: end }) });
       dialog.close();
     } catch (error) {
+      if (error instanceof RequestError) {
+        // The agent names the field of the request.
+        error.message = error.message.replace(/^for /, 'the duration ');
+      }
       outcome.replaceChildren(problem(error));
       button.disabled = false;
     }
@@ -112,7 +122,7 @@ function ask(instance, action, content, fields) {
     h('form', { onsubmit: submit },
       content,
       h('label', {}, 'Reason', reason),
-      h('label', {}, 'End the override after, such as 30m or 2h', duration),
+      h('label', {}, 'Duration, such as 30m, 2h or 7d', duration),
       outcome,
       h('div', { class: 'actions' }, h('button', { type: 'button', onclick: () => dialog.close() }, 'Cancel'), button)));
   document.body.append(dialog);

@@ -88,7 +88,7 @@ export function serviceView(shared, name) {
       });
       const { kvs = [] } = await response.json();
       needsLogin = false;
-      return new Map(kvs.map(kv => [atob(kv.key).slice(prefix.length), BigInt(kv.lease ?? 0).toString(16)]));
+      return new Map(kvs.filter(kv => kv.lease).map(kv => [atob(kv.key).slice(prefix.length), BigInt(kv.lease).toString(16)]));
     } catch (error) {
       needsLogin = error.login === true;
       return leases;
