@@ -254,3 +254,14 @@ tests:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 15m
         exp_samples: [{ labels: '{alertname="RollcallReloadFailed", instance="broken"}', value: 1 }]
+
+  - name: services without an agent are not checked
+    interval: 1m
+    input_series:
+      - { series: 'rollcall_external_services_unchecked{job="rollcall", instance="n1"}', values: '0x5 3x15' }
+      - { series: 'rollcall_external_services_unchecked{job="rollcall", instance="n2"}', values: '0x20' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 8m }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{ labels: '{alertname="RollcallExternalServicesUnchecked"}', value: 1 }]

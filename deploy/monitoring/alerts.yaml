@@ -143,3 +143,11 @@ groups:
           summary: "{{ $labels.instance }} could not reload its services files."
           description: >-
             It keeps its services, but may not start with these files. Its log and "rollcall reload" name file and line.
+
+      - alert: RollcallExternalServicesUnchecked
+        expr: max by (cluster) (rollcall_external_services_unchecked{job="rollcall"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} definitions of services without an agent are invalid or exceed a limit."
+          description: Their checks do not run. Correct them with "rollcall register", or remove them with "rollcall deregister".

@@ -29,8 +29,10 @@ final class AgentChecks {
                 .collect(Collectors.toSet());
         for (Endpoint endpoint : report.given()) {
             AgentReport agent = report.reports().get(endpoint);
-            // Otherwise reported with the ports of the member.
-            if (agent != null && !agent.responds() && !ofMembers.contains(AgentReport.url(endpoint))) {
+            // The check of the ports reports a member, but runs only if some agent responds.
+            boolean reported = ofMembers.contains(AgentReport.url(endpoint))
+                    && !report.agents().isEmpty();
+            if (agent != null && !agent.responds() && !reported) {
                 findings.add(noAgent(endpoint.toString(), agent));
             }
         }

@@ -39,6 +39,7 @@ final class FleetChecks {
         }
         int clients = withValue(alive, "role", "client").size();
         Map<String, List<JsonObject>> versions = alive.stream()
+                .filter(agent -> agent.getValue("version") instanceof String version && !version.isEmpty())
                 .collect(Collectors.groupingBy(
                         agent -> String.valueOf(agent.getValue("version")), TreeMap::new, Collectors.toList()));
         // Without client agents, the check 'versions' says the same.

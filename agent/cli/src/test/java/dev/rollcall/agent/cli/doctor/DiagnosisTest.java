@@ -623,9 +623,18 @@ class DiagnosisTest {
     @Test
     void clientAgentsWithDifferentVersions() {
         list("c1", "client", "0.1.0", "alive");
+        list("without-record", "voter", "", "alive");
         assertEquals(List.of(), problems());
         list("c2", "client", "0.0.9", "alive");
         assertContains("c2 runs 0.0.9; n1, n2, n3 and c1 run 0.1.0 -> finish the upgrade", onlyProblem("fleet"));
+    }
+
+    @Test
+    void membersThatTimeOutAfterListingEachOtherAreProblem() {
+        for (int i = 1; i <= 3; i++) {
+            failures.put(i, "timed out");
+        }
+        assertContains("10.0.0.1:2379 does not respond: timed out", onlyProblem("agents"));
     }
 
     @Test
