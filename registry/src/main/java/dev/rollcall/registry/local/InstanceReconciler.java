@@ -62,7 +62,7 @@ final class InstanceReconciler implements SharedLease.Holder {
     private @Nullable Status loggedStatus;
     private @Nullable AgentIdentity conflictingAgent;
     private @Nullable String refusal;
-    private String appliedRequest = "";
+    private @Nullable InstanceRequest appliedRequest;
     private final List<Promise<Long>> waiters = new ArrayList<>(0);
     /** Whether the last step has left nothing to do. */
     private boolean settled;
@@ -89,6 +89,13 @@ final class InstanceReconciler implements SharedLease.Holder {
 
         /** The store contains the instance, since this revision. */
         void registered(Instance instance, long revision);
+    }
+
+    /** A further condition of a write is false. The keys are known, so only the back-off leads to another attempt. */
+    private static final class SupersededException extends RuntimeException {
+        SupersededException() {
+            super("the definition or the checker of the external service has changed", null, false, false);
+        }
     }
 
     enum Goal {
@@ -297,8 +304,10 @@ final class InstanceReconciler implements SharedLease.Holder {
         if (record != null && request != null && request.reply() == null) {
             return accept(request, record);
         }
-        if (request != null && request.publicKey().isEmpty() && !request.id().equals(appliedRequest)) {
-            appliedRequest = request.id();
+        if (request == null) {
+            appliedRequest = null;
+        } else if (request.publicKey().isEmpty() && !request.equals(appliedRequest)) {
+            appliedRequest = request;
             return desired.apply(request).compose(saved -> step());
         }
         Goal goal = desired.goal();
@@ -340,7 +349,7 @@ final class InstanceReconciler implements SharedLease.Holder {
     private Future<Void> accept(InstanceRequest request, Pair record) {
         String accepted = asStored(request.accept(desired.checks()).addTo(record.value()));
         return txn(List.of(new Put(record.key(), accepted, record.lease())))
-                .onFailure(unknown -> keys.refresh())
+                .recover(cause -> writeFailed(null, 0, cause).mapEmpty())
                 .map(result -> {
                     if (result.succeeded()) {
                         keys.applyWrite(keys.instance(), result.revision(), accepted, record.lease());
@@ -366,7 +375,7 @@ final class InstanceReconciler implements SharedLease.Holder {
                     }
                     keys.applyReads(result);
                     return keys.unchanged().equals(unchanged)
-                            ? Future.failedFuture("the definition or the checker of the external service has changed")
+                            ? Future.failedFuture(new SupersededException())
                             : Future.succeededFuture(result);
                 });
     }
@@ -474,7 +483,7 @@ final class InstanceReconciler implements SharedLease.Holder {
             lease.notFound(leaseId);
         } else if (lease != null && cause instanceof KeyValueException refused && refused.isDenied()) {
             return blameLease(lease, leaseId, cause);
-        } else if (!isRefusal(cause)) {
+        } else if (!isRefusal(cause) && !(cause instanceof SupersededException)) {
             keys.refresh();
         }
         return Future.failedFuture(cause);

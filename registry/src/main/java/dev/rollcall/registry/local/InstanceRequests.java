@@ -125,7 +125,8 @@ public final class InstanceRequests {
     }
 
     private String newId() {
-        return Long.toHexString(loop.random().nextLong());
+        return local.shared().agent().id() + "-"
+                + Long.toHexString(loop.random().nextLong());
     }
 
     private static RequestFailedException unknown(String name) {

@@ -1,0 +1,177 @@
+package dev.rollcall.registry.local;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.registry.check.CheckResult;
+import dev.rollcall.registry.check.CheckResult.Outcome;
+import dev.rollcall.registry.check.Probe;
+import dev.rollcall.registry.check.Probes;
+import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.fixture.ManualScheduler;
+import dev.rollcall.registry.fixture.VertxHosts;
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.table.EndpointTable;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Agents on one store, each with a manual clock of its own, so that it can be paused or killed. Probes are simulated. */
+final class ManualCluster implements AutoCloseable {
+    private static final Duration STEP = Duration.ofMillis(100);
+
+    private final Vertx vertx = Vertx.vertx();
+    private final Path directory;
+    private final List<Agent> running = new ArrayList<>();
+
+    private ManualScheduler current = new ManualScheduler(1_000_000_000_000L);
+    private long nowMs = current.currentTimeMillis();
+    private int runs;
+
+    final InMemoryKeyValue store = new InMemoryKeyValue(vertx, () -> current::run);
+    final StoreWriter writer = (conditions, operations) -> store.txn(conditions, operations, List.of());
+
+    /** What each probe finds. */
+    CheckResult probeResult = new CheckResult(Outcome.PASS, "connected");
+
+    ManualCluster(Path directory) {
+        this.directory = directory;
+    }
+
+    /** One run of an agent. */
+    final class Agent {
+        final ManualScheduler clock = new ManualScheduler(nowMs);
+        final EventLoopExecutor loop = new EventLoopExecutor(vertx, clock);
+        final Path files = directory.resolve("run" + runs++);
+        final EndpointTable table;
+        final LocalServices services;
+        final InstanceRequests requests;
+        final ExternalServices external;
+        final ExternalChecker checker;
+        final Presence presence;
+        int probes;
+
+        private Agent(String name, List<ServiceDefinition> configured, @Nullable Agent earlier) throws IOException {
+            Files.createDirectories(files);
+            if (earlier != null) {
+                try (Stream<Path> saved = Files.list(earlier.files)) {
+                    for (Path file : saved.toList()) {
+                        Files.copy(file, files.resolve(file.getFileName()));
+                    }
+                }
+            }
+            Function<EventLoopExecutor, Probes> simulated = on -> new Probes(on, new VertxHosts()) {
+                @Override
+                public Probe of(CheckDefinition check) {
+                    return () -> {
+                        probes++;
+                        return Future.succeededFuture(probeResult);
+                    };
+                }
+            };
+            table = EndpointTable.withProtection(loop, store, simulated);
+            services = new LocalServices(
+                    loop,
+                    store,
+                    simulated,
+                    new AgentIdentity(name, nowMs),
+                    table,
+                    new LocalServicesOptions(configured, Duration.ZERO, files.resolve("services.json"), false));
+            requests = new InstanceRequests(loop, store, services, table);
+            external = new ExternalServices(loop, store, table);
+            checker = new ExternalChecker(services, external);
+            presence = new Presence(services, table, new Presence.Self("", "eu-1", "7", () -> "client"));
+            table.start();
+            services.start();
+            services.setHostAddress("10.0.0." + name.length());
+        }
+
+        /** Starts an operation, and lets the time pass until it has ended. */
+        <T> Future<T> call(Function<Agent, Future<T>> operation) {
+            current = clock;
+            Future<T> result = operation.apply(this);
+            for (int steps = 0; !result.isComplete(); steps++) {
+                assertTrue(steps < 300, "the operation does not end");
+                advance(STEP);
+            }
+            return result;
+        }
+
+        <T> T get(Function<Agent, Future<T>> operation) {
+            return Await.value(call(operation));
+        }
+
+        /** Its timers run late if it is resumed; if not, this is a kill. */
+        void pause() {
+            running.remove(this);
+        }
+
+        void resume() {
+            running.add(this);
+        }
+    }
+
+    Agent start(String name, ServiceDefinition... configured) throws IOException {
+        return started(new Agent(name, List.of(configured), null));
+    }
+
+    /** Kills an agent, and starts one with a copy of its files after some time. */
+    Agent restart(Agent earlier, String name, Duration down, ServiceDefinition... configured) throws IOException {
+        earlier.pause();
+        advance(down);
+        return started(new Agent(name, List.of(configured), earlier));
+    }
+
+    private Agent started(Agent agent) {
+        agent.resume();
+        advance(Duration.ofSeconds(1));
+        return agent;
+    }
+
+    Instant now() {
+        return Instant.ofEpochMilli(nowMs);
+    }
+
+    void advance(Duration time) {
+        for (long endMs = nowMs + time.toMillis(); nowMs < endMs; ) {
+            nowMs += STEP.toMillis();
+            for (Agent agent : running) {
+                current = agent.clock;
+                current.advance(Duration.ofMillis(nowMs - current.currentTimeMillis()));
+            }
+        }
+    }
+
+    Instance stored(String service, String id) {
+        String key = InstanceRecord.instanceKey(service, id);
+        return InstanceRecord.decode(key, Objects.requireNonNull(store.get(key), key));
+    }
+
+    /** Returns the changed keys of each revision after one. */
+    List<String> changesAfter(long revision) {
+        return store.commits().stream()
+                .filter(commit -> commit.revision() > revision)
+                .map(commit -> String.join(" ", commit.summary()))
+                .toList();
+    }
+
+    @Override
+    public void close() {
+        Await.value(vertx.close());
+    }
+}
