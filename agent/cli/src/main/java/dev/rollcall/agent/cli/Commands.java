@@ -43,6 +43,8 @@ import picocli.CommandLine.Model.OptionSpec;
             DeregisterCommand.class,
             DrainCommand.class,
             SetCommand.class,
+            RunCommand.class,
+            TemplateCommand.class,
             ReloadCommand.class,
             AgentsCommand.class,
             MembersCommand.class,

@@ -83,13 +83,10 @@ final class LiveView {
      * Draws from the top left corner, without wrapping. "Cursor down" stops at the last line and does not scroll, so the heading
      * and the summary stay visible on a terminal of any size.
      */
-    static String screen(Frame frame) {
+    private static String screen(Frame frame) {
         StringBuilder screen = new StringBuilder("\033[?7l\033[H");
-        (frame.text() + "\n\n")
-                .lines()
-                .forEach(line ->
-                        screen.append("\033[K").append(PlainText.escape(line)).append("\r\033[B"));
+        (frame.text() + "\n\n").lines().forEach(line -> screen.append(PlainText.escape(line) + "\033[K\r\033[B"));
         String last = frame.warning().isEmpty() ? frame.summary() : frame.warning();
-        return screen + "\033[J" + PlainText.escape(last) + "\033[?7h";
+        return screen + "\033[J" + PlainText.escape(last) + "\033[K\033[?7h";
     }
 }
