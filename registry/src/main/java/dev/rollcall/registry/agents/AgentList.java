@@ -28,7 +28,7 @@ public final class AgentList {
     /** An agent, and whether it still renews its lease. */
     public record Entry(AgentRecord agent, boolean alive) {
         public JsonObject toJson() {
-            return agent.toJson().put("state", alive ? "alive" : "vanished");
+            return agent.toJson().put("state", alive ? "alive" : agent.started() == null ? "unreachable" : "vanished");
         }
     }
 

@@ -5,6 +5,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.json.DecodeException;
+import io.vertx.core.net.NetSocket;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -120,6 +121,13 @@ public final class Demo {
             story.killClient();
             story.killLeader();
             story.loseAgents();
+            // Stands for a database.
+            story.external(vertx.createNetServer()
+                    .connectHandler(NetSocket::close)
+                    .listen(0, "127.0.0.1")
+                    .await()
+                    .actualPort());
+            story.drainFromAnotherAgent();
             story.history();
         } catch (StepRunner.DemoFailedException | DecodeException failure) {
             if (stopping) {

@@ -21,6 +21,8 @@ final class DemoCluster {
     private final int gatewayWithoutRetries;
     private final int gatewayWithRetries;
 
+    private int commands;
+
     DemoCluster(DemoProcesses children, Demo.Settings settings) {
         this.children = children;
         this.settings = settings;
@@ -89,7 +91,7 @@ final class DemoCluster {
 
     /** Starts a command of {@code rollcall}. */
     ChildProcess startCommand(List<String> arguments) {
-        return children.rollcall(arguments.get(0), arguments);
+        return children.rollcall(arguments.get(0) + "-" + ++commands, arguments);
     }
 
     void startGateways() {

@@ -20,7 +20,7 @@ final class DemoScenario {
     private static final Duration ELECTION_LIMIT = Duration.ofSeconds(3);
     private static final Duration AGENT_RESTART_LIMIT = Duration.ofSeconds(10);
     private static final Duration AGENT_RETURN_LIMIT = Duration.ofSeconds(5);
-    private static final Duration COMMAND_LIMIT = Duration.ofSeconds(5);
+
     private static final Duration HISTORY_LIMIT = Duration.ofSeconds(5);
     private static final Duration EXPIRY_GRACE = Duration.ofSeconds(2);
     private static final Duration MAX_REQUEST_TIME = Duration.ofSeconds(2);
@@ -45,6 +45,7 @@ final class DemoScenario {
     private final LoadGenerator withRetries;
     private final StepRunner steps;
     private final Terminal screen;
+    private final OperatorSteps operator;
 
     private LoadGenerator.Phase phaseWithoutRetries = new LoadGenerator.Phase();
     private LoadGenerator.Phase phaseWithRetries = new LoadGenerator.Phase();
@@ -65,6 +66,7 @@ final class DemoScenario {
         this.withRetries = withRetries;
         this.steps = steps;
         this.screen = screen;
+        this.operator = new OperatorSteps(cast, view, steps, screen);
     }
 
     /** Starts three voters, two client agents, five instances and two gateways. */
@@ -220,20 +222,30 @@ final class DemoScenario {
         endPhases(false);
     }
 
-    /** (f) Prints the history of a service, which has the events of the previous steps. */
+    /** (f) Registers a database that has no agent, at this port. */
+    void external(int port) {
+        screen.print("(f) Registering a database that has no agent: its definition is in the store.");
+        operator.registerExternal(port);
+    }
+
+    /** (g) Drains an instance at an agent that does not own it; no request fails. */
+    void drainFromAnotherAgent() {
+        screen.print("(g) Draining orders-2 from the agent of another service, and undoing that from a third one.");
+        newPhases();
+        operator.drainFromAnotherAgent();
+        endPhases(false);
+    }
+
+    /** (h) Prints the history of a service, which has the events of the previous steps. */
     void history() {
         Sidecar agent = cast.voters().get(0);
         screen.print(
-                "(f) Reading the history of orders. ~ marks changes of which only the latest possible time is known.");
+                "(h) Reading the history of orders. ~ marks changes of which only the latest possible time is known.");
         steps.await(
                 "it has the drain of orders-4, and the crash and the return of orders-3",
                 HISTORY_LIMIT,
                 () -> containsInOrder(api.history(agent.clientPort(), "orders"), RECORDED_EVENTS));
-        List<String> command = List.of("history", "orders", "--endpoints", agent.clientAddress());
-        ChildProcess process = cast.startCommand(command);
-        steps.await("./rollcall " + String.join(" ", command), COMMAND_LIMIT, () -> !process.isAlive());
-        process.output().forEach(line -> screen.print("    " + line));
-        steps.require(process.exitCode() == 0, "the command's exit code is " + process.exitCode());
+        operator.run(agent, "history", "orders");
     }
 
     /** Whether a list has these elements in this order, possibly with others between them. */

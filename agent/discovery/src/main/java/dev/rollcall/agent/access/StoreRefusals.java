@@ -8,6 +8,7 @@ import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.http.StoreErrors;
+import dev.rollcall.registry.agents.AgentRecord;
 import dev.rollcall.registry.history.History;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.RangeRequest;
@@ -79,12 +80,17 @@ public final class StoreRefusals {
         };
     }
 
-    /** Whether every agent tries the call by itself, although few may: to probe its health, to list its sessions, or to record the history. */
+    /** Whether every agent tries the call by itself, although few may: to probe its health, to list its sessions, to record the history, or to be listed. */
     private static boolean isRoutine(EtcdMethod method, byte[] request) {
         if (method == EtcdMethod.TXN) {
             List<RequestOp> ops = Requests.parse(TxnRequest.parser(), request).getSuccessList();
-            return ops.size() == 1
-                    && ops.get(0).getRequestPut().getKey().toStringUtf8().equals(History.RECORDER_KEY);
+            List<String> keys = ops.stream()
+                    .map(op -> op.getRequestPut().getKey().toStringUtf8())
+                    .toList();
+            return keys.equals(List.of(History.RECORDER_KEY))
+                    || (keys.size() == 2
+                            && keys.get(0).startsWith(AgentRecord.PREFIX)
+                            && keys.get(1).equals(keys.get(0) + AgentRecord.ALIVE));
         }
         return method == EtcdMethod.RANGE
                 && List.of(SESSIONS, HEALTH_KEY)

@@ -120,7 +120,9 @@ class AnyAgentIT {
                         .collect(Collectors.joining(","));
         IntStream.range(0, 3).forEach(i -> start(i, cluster));
         IntStream.range(0, 3).forEach(i -> callers.awaitStatus(200, Who.LOCAL, ports.get(i), "GET /readyz"));
-        assertEquals(List.of("a0 voter alive", "a1 voter alive", "a2 voter alive"), listed(0, "/v1/agents"));
+        Await.until(
+                "the members are listed",
+                () -> listed(0, "/v1/agents").equals(List.of("a0 voter alive", "a1 voter alive", "a2 voter alive")));
         assertEquals("", callers.ok(ports.get(0), "kv", "get", "--prefix", "rollcall"));
 
         AgentProcess owner = start(

@@ -1,0 +1,70 @@
+package dev.rollcall.examples.demo;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The steps of the demo that an operator takes with commands, at an agent that does not own the instance. */
+final class OperatorSteps {
+    private static final Duration COMMAND_LIMIT = Duration.ofSeconds(5);
+    private static final Duration LIST_UPDATE_LIMIT = Duration.ofSeconds(1);
+    private static final Duration FIRST_CHECK_LIMIT = Duration.ofSeconds(3);
+
+    private final DemoCluster cast;
+    private final ClusterView view;
+    private final StepRunner steps;
+    private final Terminal screen;
+
+    OperatorSteps(DemoCluster cast, ClusterView view, StepRunner steps, Terminal screen) {
+        this.cast = cast;
+        this.view = view;
+        this.steps = steps;
+        this.screen = screen;
+    }
+
+    /** Registers a service that has no agent. */
+    void registerExternal(int port) {
+        run(
+                cast.clients().get(0),
+                "register",
+                "db",
+                "--id",
+                "db-1",
+                "--address",
+                "127.0.0.1",
+                "--port",
+                Integer.toString(port),
+                "--check",
+                "tcp://127.0.0.1:" + port);
+        steps.await(
+                "a voter has checked it, and every agent lists it",
+                FIRST_CHECK_LIMIT,
+                () -> cast.initialSidecars().stream().allMatch(sidecar -> view.endpointsAre(sidecar, "db", "db-1")));
+    }
+
+    /** Drains orders-2 at the agent of payments-1, and undoes that at the one of orders-3. */
+    void drainFromAnotherAgent() {
+        Sidecar agent = cast.sidecarOf("payments-1");
+        run(agent, "drain", "orders/orders-2", "--reason", "new-disk");
+        steps.await(
+                "no agent and no gateway has orders-2 in its list",
+                LIST_UPDATE_LIMIT,
+                () -> view.endpointsAreEverywhere("orders", "orders-1", "orders-3"));
+        run(agent, "instances", "orders");
+        run(cast.sidecarOf("orders-3"), "drain", "orders/orders-2", "--undo");
+        steps.await(
+                "all have it again",
+                LIST_UPDATE_LIMIT,
+                () -> view.endpointsAreEverywhere("orders", "orders-1", "orders-2", "orders-3"));
+    }
+
+    /** Runs a command at an agent, and prints its output. */
+    void run(Sidecar agent, String... words) {
+        List<String> command = new ArrayList<>(List.of(words));
+        command.addAll(List.of("--endpoints", agent.clientAddress()));
+        ChildProcess process = cast.startCommand(command);
+        steps.await("./rollcall " + String.join(" ", command), COMMAND_LIMIT, () -> !process.isAlive());
+        process.output().forEach(line -> screen.print("    " + line));
+        steps.require(process.exitCode() == 0, "the command's exit code is " + process.exitCode());
+    }
+}
