@@ -135,9 +135,13 @@ final class Feed implements AutoCloseable {
     }
 
     private synchronized void received(JsonObject event, List<Object> items) throws IOException {
+        List<Object> before = list.get();
         boolean stale = event.getBoolean("stale", false);
         if (stale || event.getBoolean("incomplete", false)) {
             list.offerUnreliable(items);
+            if (!Objects.equals(before, list.get())) {
+                changed.run();
+            }
             throw new IOException(
                     stale
                             ? "the agent has lost contact with the quorum"
@@ -146,7 +150,6 @@ final class Feed implements AutoCloseable {
         if (event.getBoolean("reset", false)) {
             list.distrust();
         }
-        List<Object> before = list.get();
         if (list.offer(items)) {
             long doubt = ++doubts;
             CompletableFuture.delayedExecutor(emptyDelay.toMillis(), TimeUnit.MILLISECONDS, Runnable::run)
