@@ -48,7 +48,7 @@ class RunIT {
     @BeforeAll
     static void start() throws IOException {
         Program.assume("setsid");
-        port = new ServerSocket(0, 1_000, InetAddress.getByName("127.0.0.1"));
+        port = new ServerSocket(0, 1_000, InetAddress.getLoopbackAddress());
         agent = AgentProcess.singleVoter("run", directory);
         agent.start();
         new AgentMonitor(agent.clientPort()).awaitReady();

@@ -8,6 +8,7 @@ import com.sun.net.httpserver.HttpServer;
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.registry.fixture.Await;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -130,7 +131,7 @@ class TemplateIT {
     }
 
     private static HttpServer serve(int status) throws IOException {
-        HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/", exchange -> {
             exchange.sendResponseHeaders(status, -1);
             exchange.close();

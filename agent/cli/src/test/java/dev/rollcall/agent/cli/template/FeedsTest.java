@@ -32,8 +32,7 @@ class FeedsTest {
     @SuppressWarnings("NullAway.Init")
     Path directory;
 
-    private final HttpServer server =
-            HttpServer.create(new InetSocketAddress(InetAddress.getByName("127.0.0.1"), 0), 0);
+    private final HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
 
     FeedsTest() throws IOException {
         server.start();
