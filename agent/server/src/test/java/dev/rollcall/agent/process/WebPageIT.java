@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Opens the web page of an agent in a browser. Skipped if Chromium is not installed. */
-@LongTest(seconds = 40)
+@LongTest(seconds = 60)
 class WebPageIT {
     /** Would be bold, and not visible as text, if the page used it as HTML. */
     private static final String MARKUP = "<b>7</b>";
@@ -76,7 +76,7 @@ class WebPageIT {
             awaitText(browser, "2 of 2 passing");
             awaitText(browser, MARKUP);
             browser.click("//button[.='Drain']");
-            browser.click("//dialog//button[.='Drain']");
+            submit(browser, "Drain");
             awaitText(browser, "1 of 2 passing");
             JsonObject endpoints = new JsonObject(
                     new AgentMonitor(ports.get(0)).get("/v1/services/web").body());
@@ -118,6 +118,87 @@ class WebPageIT {
     }
 
     @Test
+    void findsAndChangesTheInstanceOfAnotherAgent(@TempDir Path directory) throws Exception {
+        String address = "http://127.0.0.1:" + ports.get(0);
+        String page = "http://127.0.0.1:" + ports.get(2);
+        try (AgentProcess voter = agent(
+                        directory,
+                        "n1",
+                        address,
+                        "--initial-cluster=n1=http://127.0.0.1:" + ports.get(1),
+                        "--data-dir=" + directory.resolve("n1"),
+                        "--service-tag=canary",
+                        "--check=" + address + "/version");
+                AgentProcess sidecar =
+                        agent(directory, "n2", page, "--join=127.0.0.1:" + ports.get(0), "--hold-used-only");
+                Browser browser = new Browser()) {
+            voter.start();
+            new AgentMonitor(ports.get(0)).awaitReady();
+            sidecar.start();
+            new AgentMonitor(ports.get(2)).awaitReady();
+            JsonObject cart = DnsAgent.instance("cart", "c1", "10.0.0.1", 80).put("status", "warning");
+            put(address, "rollcall/instances/cart/c1", cart.encode());
+            put(address, "config/web/limit", "10");
+            browser.open(page);
+            awaitText(browser, "2 of 3 instances passing");
+            assertEquals(
+                    "warning",
+                    browser.run(
+                            "return [...document.querySelector('.bar').children].map(part => part.className).join()"));
+
+            browser.type("//input[@type='search']", "CANAR");
+            awaitText(browser, "1 instance found");
+            assertFalse(browser.text().contains("cart"));
+            browser.click("//a[.='web']");
+            awaitText(browser, "2 of 2 passing");
+            browser.click("//button[.='Fetch check output']");
+            awaitText(browser, "HTTP 200");
+
+            browser.click("//button[.='Drain']");
+            browser.type("//input[@name='reason']", MARKUP);
+            browser.type("//input[@name='for']", "2");
+            browser.click("//dialog//button[.='Drain']");
+            Await.until(
+                    "the duration is refused",
+                    () -> Boolean.TRUE.equals(browser.run("return !!document.querySelector('dialog .problem')")));
+            browser.type("//input[@name='for']", "h");
+            submit(browser, "Drain");
+            awaitText(browser, "drained – " + MARKUP);
+            awaitText(browser, "until");
+            browser.click("//button[.='Weight and tags']");
+            browser.type("//input[@name='weight']", "250");
+            browser.type("//textarea", "\nblue");
+            submit(browser, "Change");
+            awaitText(browser, "weight 250 · tags canary, blue");
+            browser.click("//button[.='Return to traffic']");
+            Await.until("the drain has ended", () -> !browser.text().contains("drained"));
+            awaitText(browser, "weight 250");
+            Await.until(
+                    "the change is complete",
+                    () -> Boolean.TRUE.equals(browser.run("return !document.querySelector(':disabled')")));
+            browser.click("//button[.='End override']");
+            Await.until("the override has ended", () -> !browser.text().contains("weight 250"));
+
+            browser.open(page + "/ui/#/keys");
+            awaitText(browser, "config/");
+            assertFalse(browser.text().contains("rollcall/"));
+            browser.click("//summary");
+            awaitText(browser, "rollcall/");
+
+            browser.open(address + "/ui/#/agents");
+            awaitText(browser, "2 alive, 0 vanished");
+        }
+    }
+
+    /** Clicks the button of a dialog, and waits until that has closed. */
+    private static void submit(Browser browser, String button) throws Exception {
+        browser.click("//dialog//button[.='" + button + "']");
+        Await.until(
+                "the dialog closes",
+                () -> Boolean.TRUE.equals(browser.run("return !document.querySelector('dialog')")));
+    }
+
+    @Test
     void showsAndChangesWhatItsUserMay(@TempDir Path directory) throws Exception {
         int port = ports.get(0);
         String address = "http://127.0.0.1:" + port;
@@ -148,7 +229,7 @@ class WebPageIT {
             browser.click("//a[.='web']");
             awaitText(browser, "1 of 1 passing");
             browser.click("//button[.='Drain']");
-            browser.click("//dialog//button[.='Drain']");
+            submit(browser, "Drain");
             awaitText(browser, "user alice");
             browser.click("//button[.='Log out alice']");
             awaitText(browser, "This agent shows its services to users only");

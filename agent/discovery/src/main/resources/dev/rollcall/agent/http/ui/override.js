@@ -64,13 +64,16 @@ export function drainDialog(instance) {
  * @returns {Promise<void>} completes when the dialog is closed
  */
 export function changeDialog(instance) {
-  const weight = h('input', { name: 'weight', type: 'number', min: 1, max: 65535, value: instance.weight, placeholder: 'that of the owner' });
+  const weight = h('input', {
+    name: 'weight', type: 'number', min: 1, max: 65535, value: instance.weight, placeholder: 'that of the owner',
+    onfocus: () => weight.select(),
+  });
   const tags = h('textarea', { name: 'tags', rows: 3, spellcheck: 'false', autocapitalize: 'off' });
   tags.value = instance.tags.join('\n');
   const shownTags = tags.value;
   return ask(instance, 'Change', [h('label', {}, 'Weight', weight), h('label', {}, 'Tags, one on each line', tags)], () => {
     const fields = {
-      ...(weight.value !== String(instance.weight) && { weight: weight.value ? Number(weight.value) : null }),
+      ...((!weight.value || Number(weight.value) !== instance.weight) && { weight: weight.value ? Number(weight.value) : null }),
       ...(tags.value !== shownTags && { tags: String(tags.value).split('\n').map(tag => tag.trim()).filter(Boolean) }),
     };
     if (Object.keys(fields).length > 0) {
