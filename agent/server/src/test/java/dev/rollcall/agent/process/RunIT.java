@@ -238,7 +238,7 @@ class RunIT {
 
     private static void put(String path) throws IOException, InterruptedException {
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + agent.clientPort() + path))
-                .PUT(HttpRequest.BodyPublishers.noBody())
+                .PUT(HttpRequest.BodyPublishers.ofString(""))
                 .build();
         assertEquals(
                 200,
