@@ -48,6 +48,9 @@ final class HealthCheck {
     /** Whether a first result that fails makes the check critical. */
     private boolean resumed;
 
+    /** Whether the action has changed since the last result. */
+    private boolean redefined;
+
     /**
      * @param instance service and id of the checked instance, for log lines
      * @param initial status before the first result
@@ -117,6 +120,10 @@ final class HealthCheck {
         instance = newInstance;
         CheckDefinition before = definition;
         definition = newDefinition;
+        if (last != null && source instanceof ProbeSchedule && !before.action().equals(newDefinition.action())) {
+            redefined = true;
+            reason = "not checked yet";
+        }
         state = state.withThresholds(newDefinition.rise(), newDefinition.fall());
         if (!before.action().equals(newDefinition.action())
                 || !before.interval().equals(newDefinition.interval())
@@ -291,7 +298,8 @@ final class HealthCheck {
     /** Returns whether this is the first result or the status has changed. */
     private boolean set(CheckResult result, CheckState next) {
         Status before = status();
-        boolean first = last == null;
+        boolean first = last == null || redefined;
+        redefined = false;
         last = probes.toKeep(result);
         state = next;
         if (status() != before) {

@@ -223,13 +223,12 @@ final class InstanceTracker {
             return now.change(EventType.CHANGED, "the agent was restarted");
         }
         if (before.definition() != now.definition()) {
+            String why = !now.reason().isEmpty() && !now.reason().equals(before.reason())
+                    ? now.reason()
+                    : now.overrideReason().equals(before.overrideReason()) ? "" : now.overrideReason();
             return now.change(
                     EventType.CHANGED,
-                    "new zone, weight, tags or metadata"
-                            + (now.overrideReason().isEmpty()
-                                            || now.overrideReason().equals(before.overrideReason())
-                                    ? ""
-                                    : ": " + now.overrideReason()),
+                    "new zone, weight, tags or metadata" + (why.isEmpty() ? "" : ": " + why),
                     now.users().registration());
         }
         return before.reason().equals(now.reason()) ? null : now.change(EventType.CHANGED, now.reason(), drainUser);

@@ -1,18 +1,13 @@
 package dev.rollcall.registry.local;
 
 import dev.rollcall.registry.check.CheckView;
-import dev.rollcall.registry.model.InstanceOverride;
-import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.InvalidServiceException;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,18 +17,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Each step is a conditional write. The sender adds the request, the owner marks it as accepted, applies it, and writes its
  * record without it. So a request that the sender has withdrawn is never applied, and an accepted one outlasts a crash.
  *
- * @param set the parts to set
- * @param ended the parts to end
  * @param publicKey asks for the state of the checks, see {@link SealedText}; empty for none
- * @param user who asks; empty without authentication
  * @param reply null until the owner has accepted the request; then the state of the checks, or empty
  */
 record InstanceRequest(
         String id,
-        InstanceOverride set,
-        Set<Part> ended,
+        OverrideChange change,
         String publicKey,
-        String user,
         @Nullable String reply) {
     private static final String FIELD = "request";
 
@@ -49,15 +39,10 @@ record InstanceRequest(
             if (!(new JsonObject(record).getValue(FIELD) instanceof JsonObject json)) {
                 return null;
             }
-            JsonArray ended = json.getJsonArray("end");
             return new InstanceRequest(
                     Objects.requireNonNull(json.getString("id")),
-                    InstanceOverride.decode(json.getJsonObject("set", new JsonObject())),
-                    Arrays.stream(Part.values())
-                            .filter(part -> ended.contains(part.text()))
-                            .collect(Collectors.toSet()),
+                    OverrideChange.decode(json),
                     Objects.requireNonNull(json.getString("publicKey")),
-                    Objects.requireNonNull(json.getString("user")),
                     json.getString("reply"));
         } catch (DecodeException | ClassCastException | NullPointerException | InvalidServiceException malformed) {
             // JsonObject reports nulls and values of the wrong type with these exceptions.
@@ -67,18 +52,7 @@ record InstanceRequest(
 
     /** Returns a record with this request in place of any other. */
     String addTo(String record) {
-        JsonObject json = JsonObject.of(
-                "id",
-                id,
-                "end",
-                new JsonArray(ended.stream().sorted().map(Part::text).toList()),
-                "publicKey",
-                publicKey,
-                "user",
-                user);
-        if (!set.isEmpty()) {
-            json.put("set", set.encode());
-        }
+        JsonObject json = change.encode().put("id", id).put("publicKey", publicKey);
         if (reply != null) {
             json.put("reply", reply);
         }
@@ -95,7 +69,7 @@ record InstanceRequest(
     InstanceRequest accept(List<CheckView> checks) {
         String sealed =
                 publicKey.isEmpty() ? "" : SealedText.seal(toJson(checks).encode(), publicKey);
-        return new InstanceRequest(id, set, ended, publicKey, user, sealed);
+        return new InstanceRequest(id, change, publicKey, sealed);
     }
 
     /** Returns the state of checks. Each gets an equal share of the limit. */

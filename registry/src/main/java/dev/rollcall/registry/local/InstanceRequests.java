@@ -5,8 +5,6 @@ import dev.rollcall.registry.local.RequestFailedException.Kind;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.model.InstanceOverride;
-import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
@@ -23,7 +21,6 @@ import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.apiguardian.api.API;
@@ -61,17 +58,12 @@ public final class InstanceRequests {
         this.table = table;
     }
 
-    /**
-     * Sets and ends parts of the override of an instance. Returns the instance when its owner has saved and applied them.
-     *
-     * @param user who asks, for the history
-     */
-    public Future<Instance> override(
-            String service, String id, InstanceOverride set, Set<Part> ended, String user, StoreWriter writer) {
+    /** Changes the override of an instance. Returns the instance when its owner has saved and applied the change. */
+    public Future<Instance> override(String service, String id, OverrideChange change, StoreWriter writer) {
         return local.find(service, id)
                 .compose(own -> isOwned(own)
-                        ? local.as(user).override(service, id, set, ended).compose(saved -> awaitOwn(service, id))
-                        : send(service, id, new InstanceRequest(newId(), set, ended, "", user, null), writer)
+                        ? local.override(service, id, change).compose(saved -> awaitOwn(service, id))
+                        : send(service, id, new InstanceRequest(newId(), change, "", null), writer)
                                 .compose(applied -> shown(service, applied.modRevision())
                                         .map(InstanceRecord.decode(applied.key(), applied.value()))));
     }
@@ -107,8 +99,7 @@ public final class InstanceRequests {
             return send(
                             service,
                             id,
-                            new InstanceRequest(
-                                    newId(), InstanceOverride.NONE, Set.of(), receiver.publicKey(), "", null),
+                            new InstanceRequest(newId(), OverrideChange.NONE, receiver.publicKey(), null),
                             writer)
                     .map(accepted -> open(receiver, accepted));
         });
@@ -176,7 +167,7 @@ public final class InstanceRequests {
 
         void offer() {
             if (elapsedMs() > OWNER_TIMEOUT_MS) {
-                fail(Kind.UNAVAILABLE, name + " is busy with other requests, and nothing was changed: try again");
+                fail(Kind.UNAVAILABLE, name + " is busy with other requests" + unchanged() + ": try again");
                 return;
             }
             loop.withTimeout(CALL_TIMEOUT_MS, store.txn(List.of(), List.of(new Get(key)), List.of()))
@@ -225,8 +216,8 @@ public final class InstanceRequests {
                     .onComplete(withdrawn -> fail(
                             Kind.UNAVAILABLE,
                             withdrawn.succeeded() && withdrawn.result().succeeded()
-                                    ? "the agent " + agent + " of " + name
-                                            + " does not respond, and nothing was changed: see 'rollcall agents'"
+                                    ? "the agent " + agent + " of " + name + " does not respond" + unchanged()
+                                            + ": see 'rollcall agents'"
                                     : "the agent " + agent + " has not confirmed the request for " + name
                                             + " in time, but may still apply it"));
         }
@@ -254,9 +245,13 @@ public final class InstanceRequests {
             } else {
                 fail(
                         Kind.CONFLICT,
-                        "the agent " + agent + " has overwritten the request for " + name
-                                + ", and nothing was changed: upgrade that agent");
+                        "the agent " + agent + " has overwritten the request for " + name + "" + unchanged()
+                                + ": upgrade that agent");
             }
+        }
+
+        private String unchanged() {
+            return request.publicKey().isEmpty() ? ", and nothing was changed" : "";
         }
 
         private void fail(Kind kind, String message) {

@@ -8,7 +8,6 @@ import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InstanceOverride;
-import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
@@ -344,10 +343,10 @@ public final class LocalServices {
     }
 
     /** See {@link InstanceRequests#override}. Completes when the change is saved, or cannot be. */
-    Future<Void> override(String service, String id, InstanceOverride set, Set<Part> ended) {
+    Future<Void> override(String service, String id, OverrideChange change) {
         return loop.call(() -> {
             Registration registration = registrations.require(service, id);
-            registration.override(set, ended, user);
+            registration.override(change);
             return shared.owner().save(registration);
         });
     }

@@ -73,6 +73,10 @@ final class Registration implements InstanceReconciler.Desired {
     private @Nullable Promise<DrainResult> drainPromise;
     private InstanceOverride override = InstanceOverride.NONE;
     private long overrideTimer = -1;
+
+    /** Why an override was ended. The record has it for the history, until the status has another reason. */
+    private String endReason = "";
+
     private @Nullable String agentMaintenance;
     /** Statuses of the TTL checks when the owner was last told. */
     private List<Status> reportedStatuses = List.of();
@@ -364,11 +368,16 @@ final class Registration implements InstanceReconciler.Desired {
     }
 
     /** Sets and ends parts of the override. The end of the maintenance mode also ends a requested drain. */
-    void override(InstanceOverride set, Set<Part> ended, String user) {
-        if (ended.contains(Part.DRAIN) && drainRequested) {
+    void override(OverrideChange change) {
+        String user = change.user();
+        InstanceOverride changed = override.change(change.set(), change.ended());
+        boolean undrain = change.ended().contains(Part.DRAIN) && drainRequested;
+        if (undrain || !changed.equals(override)) {
+            endReason = change.ended().isEmpty() ? "" : PlainText.escape(change.reason());
+        }
+        if (undrain) {
             undrain(user);
         }
-        InstanceOverride changed = override.change(set, ended);
         if (!Objects.equals(changed.parts().get(Part.DRAIN), override.parts().get(Part.DRAIN))) {
             setDrainUser(user);
         }
@@ -504,9 +513,10 @@ final class Registration implements InstanceReconciler.Desired {
                 ? PlainText.escape(mode)
                 : drainReason != null ? drainReason : open ? checks.reason() : checks.reasonWithoutOutput();
         drainedOnce |= isDraining();
+        endReason = status == Status.PASSING ? endReason : "";
         Instance own = Instance.of(definition, status, agent)
                 .withDetails(new InstanceDetails(
-                        reason,
+                        reason.isEmpty() ? endReason : reason,
                         open ? checks.summaries() : checks.summariesWithoutTargets(),
                         definition.consul(),
                         addresses.lastKnown(),
@@ -524,7 +534,7 @@ final class Registration implements InstanceReconciler.Desired {
 
     @Override
     public Future<Void> apply(InstanceRequest request) {
-        override(request.set(), request.ended(), request.user());
+        override(request.change());
         return owner.save(this);
     }
 
@@ -537,6 +547,7 @@ final class Registration implements InstanceReconciler.Desired {
             drainedOnce = !users.drain().isEmpty();
             checks.takeOver(earlier.details().checks());
             setOverride(earlier.details().override());
+            endReason = earlier.status() == Status.PASSING ? earlier.details().reason() : "";
         }
         checks.restore(earlier.details().checks());
         statusChanged();

@@ -295,7 +295,12 @@ final class Registrations {
             Consumer<Registration> deregister) {
         requireDistinct(definitions);
         Map<String, ServiceDefinition> wanted = new LinkedHashMap<>();
-        definitions.forEach(definition -> wanted.put(naming.apply(definition), definition));
+        for (ServiceDefinition definition : definitions) {
+            if (wanted.put(naming.apply(definition), definition) != null) {
+                throw new InvalidServiceException(
+                        "two services are " + naming.apply(definition) + ": give one of them another id");
+            }
+        }
         List<Registration> replaced = all.stream()
                 .filter(one -> one.isConfigured() || wanted.containsKey(naming.apply(one.declared())))
                 .toList();

@@ -56,9 +56,7 @@ public record InstanceOverride(Map<Part, Origin> parts, int weight, List<String>
             Instant since,
             @Nullable Instant until) {
         public Origin {
-            if (reason.length() > MAX_REASON) {
-                throw new InvalidServiceException("the reason is too long: use at most " + MAX_REASON + " characters");
-            }
+            requireReason(reason);
             user = InstanceUsers.truncated(user);
             agent = InstanceUsers.truncated(agent);
         }
@@ -77,6 +75,13 @@ public record InstanceOverride(Map<Part, Origin> parts, int weight, List<String>
         if (tags.contains("") || tags.stream().mapToLong(String::length).sum() > MAX_TAG_CHARACTERS) {
             throw new InvalidServiceException(
                     "tags must not be empty, and have at most " + MAX_TAG_CHARACTERS + " characters together");
+        }
+    }
+
+    /** @throws InvalidServiceException if a reason is too long */
+    public static void requireReason(String reason) {
+        if (reason.length() > MAX_REASON) {
+            throw new InvalidServiceException("the reason is too long: use at most " + MAX_REASON + " characters");
         }
     }
 

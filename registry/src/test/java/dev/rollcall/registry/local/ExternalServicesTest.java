@@ -119,7 +119,8 @@ class ExternalServicesTest {
         register(first, db(CheckDefinition.tcp("10.0.0.9:5432")));
         InstanceOverride drain = InstanceOverride.drain(new InstanceOverride.Origin(
                 "backup", "", "first", cluster.now(), cluster.now().plus(ofMinutes(2))));
-        first.get(agent -> agent.requests.override("db", "d1", drain, Set.of(), "", cluster.writer));
+        first.get(agent ->
+                agent.requests.override("db", "d1", new OverrideChange(drain, Set.of(), "", ""), cluster.writer));
         first.pause();
 
         Agent second = elect("second");

@@ -60,7 +60,8 @@ class InstanceRequestsTest {
     }
 
     private Function<Agent, Future<Instance>> override(InstanceOverride set, Part... ended) {
-        return agent -> agent.requests.override("web", "w1", set, Set.of(ended), "ann", cluster.writer);
+        return agent -> agent.requests.override(
+                "web", "w1", new OverrideChange(set, Set.of(ended), "done", "ann"), cluster.writer);
     }
 
     private Instance web() {
@@ -121,6 +122,7 @@ class InstanceRequestsTest {
         assertEquals(
                 Status.PASSING,
                 other.get(override(InstanceOverride.NONE, Part.DRAIN)).status());
+        assertEquals("done", web().details().reason());
     }
 
     @Test

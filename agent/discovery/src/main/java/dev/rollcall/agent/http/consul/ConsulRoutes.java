@@ -12,6 +12,7 @@ import dev.rollcall.agent.http.consul.common.BlockingQueries;
 import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.common.ConsulErrors;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
+import dev.rollcall.agent.http.consul.common.JsonBody;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.local.ExternalServices;
 import dev.rollcall.registry.model.Status;

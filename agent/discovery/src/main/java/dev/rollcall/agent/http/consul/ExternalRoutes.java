@@ -1,6 +1,7 @@
 package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.agent.access.Permit;
+import dev.rollcall.agent.http.consul.common.JsonBody;
 import dev.rollcall.registry.dns.DerivedLabel;
 import dev.rollcall.registry.local.ExternalService;
 import dev.rollcall.registry.local.ExternalServices;

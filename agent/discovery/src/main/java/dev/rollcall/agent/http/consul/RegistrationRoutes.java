@@ -4,6 +4,7 @@ import dev.rollcall.agent.access.LocalViews;
 import dev.rollcall.agent.access.Permit;
 import dev.rollcall.agent.http.Parameters;
 import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.agent.http.consul.common.JsonBody;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.dns.DerivedLabel;
 import dev.rollcall.registry.local.LocalService;

@@ -15,6 +15,7 @@ import dev.rollcall.registry.local.ExternalService;
 import dev.rollcall.registry.local.ExternalServices;
 import dev.rollcall.registry.local.InstanceRequests;
 import dev.rollcall.registry.local.LocalServices;
+import dev.rollcall.registry.local.OverrideChange;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.DnsLabel;
@@ -80,7 +81,11 @@ public final class InstanceRoutes {
         write(router.post(INSTANCE + "/override"), withBody(OVERRIDE_FIELDS, this::override));
         write(
                 router.delete(INSTANCE + "/override"),
-                context -> override(context, InstanceOverride.NONE, Set.of(Part.values())));
+                context -> override(
+                        context,
+                        InstanceOverride.NONE,
+                        Set.of(Part.values()),
+                        context.request().getParam("reason", "")));
         router.route(INSTANCE + "/override").handler(AllowedMethods.refuse("POST, DELETE", Problem::send));
         write(router.get(INSTANCE + "/checks"), this::checks);
         router.route(INSTANCE + "/checks").handler(AllowedMethods.refuse("GET", Problem::send));
@@ -137,7 +142,7 @@ public final class InstanceRoutes {
         List<String> tags = body.list("tags", String.class, "a list of texts").stream()
                 .distinct()
                 .toList();
-        return override(context, new InstanceOverride(parts, body.number("weight", 0), tags), ended);
+        return override(context, new InstanceOverride(parts, body.number("weight", 0), tags), ended, reason);
     }
 
     private static @Nullable Instant until(RequestBody body, Instant now) {
@@ -162,13 +167,11 @@ public final class InstanceRoutes {
         return until;
     }
 
-    private Future<JsonObject> override(RoutingContext context, InstanceOverride set, Set<Part> ended) {
+    private Future<JsonObject> override(RoutingContext context, InstanceOverride set, Set<Part> ended, String reason) {
         Permit permit = Permit.of(context);
+        OverrideChange change = new OverrideChange(set, ended, reason, permit.userOrAgent());
         boolean wait = Parameters.exactFlag(context, "wait");
-        return forInstance(
-                        context,
-                        (service, id) -> requests.override(
-                                service, id, set, ended, permit.userOrAgent(), permit.writer(service)))
+        return forInstance(context, (service, id) -> requests.override(service, id, change, permit.writer(service)))
                 .compose(changed -> wait && !drainDelay.isZero()
                         ? context.vertx().timer(drainDelay.toMillis()).map(changed)
                         : Future.succeededFuture(changed))

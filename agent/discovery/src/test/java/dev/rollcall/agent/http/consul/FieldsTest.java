@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.http.consul.ConsulFixture.Response;
+import dev.rollcall.agent.http.consul.common.JsonBody;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InvalidServiceException;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.consul;
+package dev.rollcall.agent.http.consul.common;
 
 import dev.rollcall.agent.base.GoDuration;
 import dev.rollcall.agent.http.body.BodyReader;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * enabletagoverride} name the same field, and null is the same as a missing field. It remembers which fields were read, so that
  * {@link #refuseUnread} finds those that would have no effect.
  */
-final class JsonBody {
+public final class JsonBody {
     private static final String BODY = JsonBody.class.getName();
     private static final int MAX_QUOTED = 64;
 
@@ -37,7 +37,7 @@ final class JsonBody {
     /** Names as given, by normalized name. */
     private final Map<String, String> unread = new LinkedHashMap<>();
 
-    JsonBody(JsonObject json) {
+    public JsonBody(JsonObject json) {
         json.forEach(field -> {
             if (field.getValue() != null) {
                 String name = normalized(field.getKey());
@@ -48,7 +48,7 @@ final class JsonBody {
     }
 
     /** Returns a handler that reads the body for {@link #of}. */
-    static Handler<RoutingContext> reader(BodyReader bodies) {
+    public static Handler<RoutingContext> reader(BodyReader bodies) {
         return context -> bodies.read(context, body -> {
                     context.put(BODY, Buffer.buffer(body));
                     context.next();
@@ -58,12 +58,12 @@ final class JsonBody {
     }
 
     /** Parses the body of a request, once, so that a request that waits for the store does not hold it. */
-    static JsonBody of(RoutingContext context) {
+    public static JsonBody of(RoutingContext context) {
         return parse(context.<Buffer>remove(BODY));
     }
 
     /** @throws InvalidServiceException if the body is not a JSON object */
-    static JsonBody parse(@Nullable Buffer body) {
+    public static JsonBody parse(@Nullable Buffer body) {
         Buffer bytes = body == null ? Buffer.buffer() : body;
         String text = bytes.toString();
         JsonSize.require("the body", text);
@@ -94,17 +94,17 @@ final class JsonBody {
         return fields.get(key);
     }
 
-    boolean has(String name) {
+    public boolean has(String name) {
         return read(name) != null;
     }
 
     /** Whether a field has a value other than its zero value, which many clients send for fields that are not set. */
-    boolean isSet(String name) {
+    public boolean isSet(String name) {
         return !isZero(read(name));
     }
 
     /** Whether any field is set. */
-    boolean isSet() {
+    public boolean isSet() {
         return !fields.values().stream().allMatch(JsonBody::isZero);
     }
 
@@ -122,7 +122,7 @@ final class JsonBody {
     }
 
     /** Accepts fields that need no effect. */
-    void ignore(String... names) {
+    public void ignore(String... names) {
         List.of(names).forEach(this::read);
     }
 
@@ -131,7 +131,7 @@ final class JsonBody {
      *
      * @param advice what to use instead
      */
-    void refuse(String advice, String... names) {
+    public void refuse(String advice, String... names) {
         for (String name : names) {
             if (isSet(name)) {
                 throw new InvalidServiceException(name + " is not supported: " + advice);
@@ -140,7 +140,7 @@ final class JsonBody {
     }
 
     /** Refuses any namespace and partition but the default. */
-    void refuseScopes() {
+    public void refuseScopes() {
         for (String name : List.of("Namespace", "Partition")) {
             if (!text(name).equals("default")) {
                 refuse("use default, or leave it out", name);
@@ -149,7 +149,7 @@ final class JsonBody {
     }
 
     /** Refuses fields that are set and were not read, as Consul refuses unknown ones. */
-    void refuseUnread() {
+    public void refuseUnread() {
         unread.forEach((name, given) -> {
             if (!isZero(fields.get(name))) {
                 throw new InvalidServiceException("Request decode failed: unknown field "
@@ -158,15 +158,15 @@ final class JsonBody {
         });
     }
 
-    String text(String name) {
+    public String text(String name) {
         return get(name, String.class, "a string", "");
     }
 
-    boolean flag(String name) {
+    public boolean flag(String name) {
         return get(name, Boolean.class, "true or false", false);
     }
 
-    int number(String name) {
+    public int number(String name) {
         Number number = get(name, Number.class, "a number", 0);
         if (number.doubleValue() != number.intValue()) {
             throw invalid(name, "a whole number of at most " + Integer.MAX_VALUE);
@@ -175,7 +175,7 @@ final class JsonBody {
     }
 
     /** Returns a duration: a text such as {@code 10s}, or a number of nanoseconds. Zero if it is missing or negative. */
-    Duration duration(String name) {
+    public Duration duration(String name) {
         Object value = read(name);
         if (value instanceof Number nanos) {
             return Duration.ofNanos(Math.max(0, nanos.longValue()));
@@ -192,7 +192,7 @@ final class JsonBody {
         return duration;
     }
 
-    List<String> texts(String name) {
+    public List<String> texts(String name) {
         return list(name, value -> {
             if (value != null && !(value instanceof String)) {
                 throw invalid(name, "a list of strings");
@@ -201,7 +201,7 @@ final class JsonBody {
         });
     }
 
-    List<JsonBody> objects(String name) {
+    public List<JsonBody> objects(String name) {
         return list(name, value -> {
             if (value instanceof JsonObject object) {
                 return new JsonBody(object);
@@ -216,11 +216,11 @@ final class JsonBody {
         return list;
     }
 
-    JsonObject object(String name) {
+    public JsonObject object(String name) {
         return get(name, JsonObject.class, "an object", new JsonObject());
     }
 
-    Map<String, String> textMap(String name) {
+    public Map<String, String> textMap(String name) {
         Map<String, String> map = new LinkedHashMap<>();
         object(name).forEach(entry -> {
             if (entry.getValue() != null && !(entry.getValue() instanceof String)) {
