@@ -171,12 +171,13 @@ class WebPageIT {
             submit(browser, "Change");
             awaitText(browser, "weight 250 · tags canary, blue");
             browser.click("//button[.='Return to traffic']");
+            submit(browser, "Return to traffic");
             Await.until("the drain has ended", () -> !browser.text().contains("drained"));
             awaitText(browser, "weight 250");
-            Await.until(
-                    "the change is complete",
-                    () -> Boolean.TRUE.equals(browser.run("return !document.querySelector(':disabled')")));
             browser.click("//button[.='End override']");
+            browser.type("//input[@name='reason']", "tried & done");
+            submit(browser, "End override");
+            awaitText(browser, "tried & done");
             Await.until("the override has ended", () -> !browser.text().contains("weight 250"));
 
             browser.open(page + "/ui/#/keys");

@@ -17,7 +17,7 @@ const ROLES = ['voter', 'learner', 'client'];
  */
 
 /**
- * Returns the agents, those that have vanished first, and then by role.
+ * Returns the agents, those that are not alive first, and then by role.
  *
  * @param {string} service whose consumers to read; empty for all agents
  */
@@ -25,7 +25,7 @@ async function read(service) {
   /** @type {{ agents: Agent[] }} */
   const { agents } = await request('GET', service ? `v1/services/${encodeURIComponent(service)}/consumers` : 'v1/agents');
   /** @param {Agent} agent */
-  const rank = agent => (agent.state === 'vanished' ? -1 : ROLES.indexOf(agent.role));
+  const rank = agent => (agent.state === 'alive' ? ROLES.indexOf(agent.role) : -1);
   return agents.sort((a, b) => rank(a) - rank(b) || compareNames(a.id, b.id));
 }
 
@@ -127,10 +127,12 @@ export function agentsView(shared, service) {
     if (!agents) {
       return;
     }
-    const vanished = agents.filter(agent => agent.state === 'vanished').length;
+    const states = agents.map(agent => agent.state);
+    /** @param {string} state */
+    const tally = state => `${states.filter(each => each === state).length.toLocaleString('en')} ${state}`;
     summary.textContent = service
       ? `${count(agents.length, 'agent')} in the last hour`
-      : `${(agents.length - vanished).toLocaleString('en')} alive, ${vanished.toLocaleString('en')} vanished in the last hour`;
+      : `${tally('alive')}, ${states.includes('unreachable') ? `${tally('unreachable')}, ` : ''}${tally('vanished')} in the last hour`;
     const searched = agents.filter(agent =>
       hasWords([agent.id, agent.address, agent.zone, agent.version, ...agent.services].join(' '), query));
     /** @param {string} kind */

@@ -17,8 +17,8 @@ import { pill } from './status.js';
  * @property {string} [lease]
  * @property {boolean} needsLogin whether the lease is shown to users only
  * @property {boolean} open
- * @property {boolean} busy whether a request for the instance is in flight
- * @property {Error} [error] of the last request for the instance
+ * @property {boolean} busy whether the outputs are being fetched
+ * @property {Error} [error] of the last attempt to fetch them
  *
  * @typedef {Record<'toggle' | 'drain' | 'undo' | 'change' | 'end' | 'fetchOutputs', (instance: Instance) => void>} Actions
  */
@@ -77,8 +77,8 @@ export function instanceCard(card, actions) {
       h('span', { class: 'address' }, instance.port ? `${host}:${instance.port}` : host),
       instance.external && h('span', { class: 'mark', title: 'Registered without an agent of its own' }, 'external'),
       h('span', { class: 'buttons' },
-        h('button', { disabled: busy, onclick: () => actions.change(instance) }, 'Weight and tags'),
-        h('button', { disabled: busy, onclick: () => (draining ? actions.undo : actions.drain)(instance) }, draining ? 'Return to traffic' : 'Drain'))),
+        h('button', { onclick: () => actions.change(instance) }, 'Weight and tags'),
+        h('button', { onclick: () => (draining ? actions.undo : actions.drain)(instance) }, draining ? 'Return to traffic' : 'Drain'))),
     reason && !explained && h(draining ? 'p' : 'pre', { class: draining ? 'summary' : 'reason' }, reason),
     override && overrideNote(override, () => actions.end(instance)),
     h('dl', {},

@@ -53,7 +53,26 @@ export function overrideNote({ weight, tags, parts }, end) {
  */
 export function drainDialog(instance) {
   const text = h('p', {}, 'It gets no new requests. It keeps running, and stays drained when its agent restarts.');
-  return ask(instance, 'Drain', [text], () => ({ drain: true }));
+  return askToSet(instance, 'Drain', [text], () => ({ drain: true }));
+}
+
+/**
+ * Asks for a reason, and ends the drain or maintenance mode of an instance.
+ *
+ * @param {Changeable} instance
+ */
+export function undoDialog(instance) {
+  return ask(instance, 'Return to traffic', [], [], (path, reason) => request('POST', path, { drain: false, reason }));
+}
+
+/**
+ * Asks for a reason, and ends all parts of an override.
+ *
+ * @param {Changeable} instance
+ */
+export function endDialog(instance) {
+  const text = h('p', {}, 'A drain ends, and the instance gets the weight and tags of its owner.');
+  return ask(instance, 'End override', [text], [], (path, reason) => request('DELETE', `${path}?reason=${encodeURIComponent(reason)}`));
 }
 
 /**
@@ -71,7 +90,7 @@ export function changeDialog(instance) {
   const tags = h('textarea', { name: 'tags', rows: 3, spellcheck: 'false', autocapitalize: 'off' });
   tags.value = instance.tags.join('\n');
   const shownTags = tags.value;
-  return ask(instance, 'Change', [h('label', {}, 'Weight', weight), h('label', {}, 'Tags, one on each line', tags)], () => {
+  return askToSet(instance, 'Change', [h('label', {}, 'Weight', weight), h('label', {}, 'Tags, one on each line', tags)], () => {
     const fields = {
       ...((!weight.value || Number(weight.value) !== instance.weight) && { weight: weight.value ? Number(weight.value) : null }),
       ...(tags.value !== shownTags && { tags: String(tags.value).split('\n').map(tag => tag.trim()).filter(Boolean) }),
@@ -87,17 +106,31 @@ export function changeDialog(instance) {
 }
 
 /**
- * Shows a dialog that stays open until the owner has applied the change, so that an error loses no input.
+ * Asks for a reason and a duration, and sets parts of an override.
  *
  * @param {Changeable} instance
  * @param {string} action
  * @param {HTMLElement[]} content
  * @param {() => object} fields returns the fields of the request
+ */
+function askToSet(instance, action, content, fields) {
+  const duration = h('input', { name: 'for', autocomplete: 'off', autocapitalize: 'off', placeholder: 'no end' });
+  return ask(instance, action, content, [h('label', {}, 'Duration, such as 30m, 2h or 7d', duration)],
+    (path, reason) => request('POST', path, { ...fields(), reason, for: duration.value.trim() || undefined }));
+}
+
+/**
+ * Shows a dialog that stays open until the owner has applied the change, so that an error loses no input.
+ *
+ * @param {Changeable} instance
+ * @param {string} action
+ * @param {HTMLElement[]} above the content above the reason
+ * @param {HTMLElement[]} below
+ * @param {(path: string, reason: string) => Promise<unknown>} send
  * @returns {Promise<void>}
  */
-function ask(instance, action, content, fields) {
+function ask(instance, action, above, below, send) {
   const reason = h('input', { name: 'reason', autocomplete: 'off' });
-  const duration = h('input', { name: 'for', autocomplete: 'off', autocapitalize: 'off', placeholder: 'no end' });
   const outcome = h('div');
   const button = h('button', { class: 'primary' }, action);
 
@@ -107,8 +140,7 @@ function ask(instance, action, content, fields) {
     button.disabled = true;
     outcome.replaceChildren(h('p', { class: 'summary', role: 'status' }, 'Waiting for the agent of the instance'));
     try {
-      const end = duration.value.trim();
-      await request('POST', `${instancePath(instance)}/override`, { ...fields(), reason: reason.value.trim(), ...(end && { for: end }) });
+      await send(`${instancePath(instance)}/override`, reason.value.trim());
       dialog.close();
     } catch (error) {
       if (error instanceof RequestError) {
@@ -121,11 +153,11 @@ function ask(instance, action, content, fields) {
   }
 
   const dialog = h('dialog', {},
-    h('h2', {}, `${action} ${instance.id}`),
+    h('h2', {}, `${action}: ${instance.id}`),
     h('form', { onsubmit: submit },
-      content,
+      above,
       h('label', {}, 'Reason', reason),
-      h('label', {}, 'Duration, such as 30m, 2h or 7d', duration),
+      below,
       outcome,
       h('div', { class: 'actions' }, h('button', { type: 'button', onclick: () => dialog.close() }, 'Cancel'), button)));
   document.body.append(dialog);

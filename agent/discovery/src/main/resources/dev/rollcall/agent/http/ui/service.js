@@ -4,7 +4,7 @@ import { etcd, get, request } from './api.js';
 import { compareNames, confirm, count, h, hasWords, notice, search, showMore, update } from './dom.js';
 import { timeline } from './history.js';
 import { instanceCard } from './instance.js';
-import { changeDialog, drainDialog, instancePath, problem } from './override.js';
+import { changeDialog, drainDialog, endDialog, instancePath, problem, undoDialog } from './override.js';
 import { instanceSearch } from './services.js';
 import { STATUSES } from './status.js';
 
@@ -141,29 +141,19 @@ export function serviceView(shared, name) {
     draw();
   }
 
-  /** Sends a request for an instance. Its card shows an error. */
-  async function send(instance, method, route, message) {
-    setState(instance, { busy: true, error: undefined });
-    try {
-      const response = await request(method, `${instancePath(instance)}/${route}`, message);
-      setState(instance, { busy: false });
-      return response;
-    } catch (error) {
-      setState(instance, { busy: false, error });
-      return undefined;
-    }
-  }
-
   const actions = {
     toggle: instance => setState(instance, { open: !describe(instance).open }),
     drain: instance => drainDialog(instance).then(load),
     change: instance => changeDialog(instance).then(load),
-    undo: instance => send(instance, 'POST', 'override', { drain: false }).then(load),
-    end: instance => send(instance, 'DELETE', 'override').then(load),
+    undo: instance => undoDialog(instance).then(load),
+    end: instance => endDialog(instance).then(load),
     async fetchOutputs(instance) {
-      const response = await send(instance, 'GET', 'checks');
-      if (response) {
-        setState(instance, { fetched: { checks: response.checks, time: new Date().toISOString(), of: checkState(instance) } });
+      setState(instance, { busy: true, error: undefined });
+      try {
+        const { checks } = await request('GET', `${instancePath(instance)}/checks`);
+        setState(instance, { busy: false, fetched: { checks, time: new Date().toISOString(), of: checkState(instance) } });
+      } catch (error) {
+        setState(instance, { busy: false, error });
       }
     },
   };
