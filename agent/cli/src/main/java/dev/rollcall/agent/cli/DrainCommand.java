@@ -56,8 +56,8 @@ final class DrainCommand extends RemoteCommand {
         if (wait && undo) {
             throw usage("--wait and --undo contradict each other");
         }
-        if (undo && override.isGiven()) {
-            throw usage("--undo takes no --reason, --for or --until");
+        if (undo && override.hasEnd()) {
+            throw usage("--undo takes no --for or --until");
         }
         if (service == null && id != null) {
             throw usage("--id needs the name of the service");
@@ -82,7 +82,7 @@ final class DrainCommand extends RemoteCommand {
         return new JsonObject(http.post(path, request.encode(), "id", wait ? WAIT_TIMEOUT : AgentHttp.OWNER_TIMEOUT));
     }
 
-    /** Drains the instances of the agent with overrides, which have a reason and an end. */
+    /** Changes the instances of the agent with overrides, which have a reason and an end. */
     private void overrideOwn(JsonObject request) {
         AgentHttp http = agentHttp();
         List<InstanceName> own =
@@ -105,7 +105,7 @@ final class DrainCommand extends RemoteCommand {
                 throw drained.isEmpty()
                         ? e
                         : new CommandException(
-                                name + ": " + e.line() + "; these are draining: " + own.subList(0, drained.size()));
+                                name + ": " + e.line() + "; already changed: " + own.subList(0, drained.size()));
             }
         }
         printResult(new JsonObject().put("services", new JsonArray(drained)), InstanceTable.of("", drained));

@@ -23,6 +23,10 @@ final class OverrideOptions {
         return reason != null || duration != null || until != null;
     }
 
+    boolean hasEnd() {
+        return duration != null || until != null;
+    }
+
     /** Returns the fields of the request. An invalid option is a usage error of the command. */
     JsonObject request(RemoteCommand command) {
         if (duration != null && until != null) {

@@ -4,6 +4,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -52,7 +53,7 @@ final class SetCommand extends RemoteCommand {
         JsonObject request = request();
         String path = instance.path() + "/override";
         String body = reset
-                ? agentHttp().delete(path, "id")
+                ? agentHttp().delete(path + reasonAsQuery(request), "id")
                 : agentHttp().post(path, request.encode(), "id", AgentHttp.OWNER_TIMEOUT);
         JsonObject changed = new JsonObject(body);
         printResult(changed, InstanceTable.of(instance.service(), List.of(changed)));
@@ -70,9 +71,16 @@ final class SetCommand extends RemoteCommand {
         if (noTags || !tags.isEmpty()) {
             request.put("tags", new JsonArray(tags));
         }
-        if (reset != request.isEmpty()) {
-            throw usage(reset ? "--reset takes no other change" : "give --weight, --tag or --reset");
+        if (reset && !Set.of("reason").containsAll(request.fieldNames())) {
+            throw usage("--reset takes no other change");
+        }
+        if (!reset && request.isEmpty()) {
+            throw usage("give --weight, --tag or --reset");
         }
         return request;
+    }
+
+    private static String reasonAsQuery(JsonObject request) {
+        return request.isEmpty() ? "" : "?reason=" + InstanceName.encode(request.getString("reason"));
     }
 }

@@ -92,20 +92,20 @@ class InstanceCommandsTest {
         String override = "/v1/services/orders/instances/o-1/override";
         responses.put("POST /v1/external", "{'service':'db','id':'db-1','status':'starting'}");
         responses.put("POST " + override, INSTANCE);
-        responses.put("DELETE " + override, INSTANCE);
+        responses.put("DELETE " + override + "?reason=a%26b", INSTANCE);
         assertEquals(
                 "db/db-1 is registered, status starting\n",
                 run(0, "register db --address h --port 1 --meta q=a=b --check tcp://h:1 --check-timeout 2s"));
         run(0, "set orders o-1 --no-tags --until 2030-01-01T12:00:00+02:00");
-        run(0, "drain orders/o-1 --undo");
-        run(0, "set orders/o-1 --reset");
+        run(0, "drain orders/o-1 --undo --reason done");
+        run(0, "set orders/o-1 --reset --reason a&b");
         assertEquals(
                 List.of(
                         "POST /v1/external {'service':'db','address':'h','port':1,'meta':{'q':'a=b'},"
                                 + "'checks':[{'target':'tcp://h:1','timeout':'2s'}]}",
                         "POST " + override + " {'until':'2030-01-01T10:00:00Z','tags':[]}",
-                        "POST " + override + " {'drain':false}",
-                        "DELETE " + override),
+                        "POST " + override + " {'reason':'done','drain':false}",
+                        "DELETE " + override + "?reason=a%26b"),
                 changes);
     }
 
@@ -118,7 +118,7 @@ class InstanceCommandsTest {
         responses.put("POST /v1/services/a/instances/3/override?wait=true", INSTANCE);
         run(0, "drain a --reason disk --wait");
         assertEquals(2, changes.size());
-        assertTrue(run(1, "drain --reason disk").endsWith("not here; these are draining: [a/1]\n"));
+        assertTrue(run(1, "drain --reason disk").endsWith("not here; already changed: [a/1]\n"));
         assertTrue(run(1, "drain c --reason disk").contains("rollcall drain c --id ID"));
         assertTrue(run(1, "drain c").contains("rollcall drain c --id ID"));
     }

@@ -56,8 +56,8 @@ class OperatorCommandsIT {
             }
             assertPrints(
                     "set web web-1 --weight 5 --tag canary --reason trial", "web-1: weight 5, tags canary; .*: trial");
-            assertPrints("drain web --id web-1 --undo", "web-1 .* passing .* 5 +canary");
-            assertFalse(output("set web/web-1 --reset").contains("canary"));
+            assertPrints("drain web --id web-1 --undo --reason done", "web-1 .* passing .* 5 +canary");
+            assertFalse(output("set web/web-1 --reset --reason done").contains("canary"));
             assertPrints("checks web", "web-1: check .* is passing");
             Await.until("c1 is listed", () -> output("agents").matches("(?s).*\nc1 .* client .* alive .* web\n.*"));
 
