@@ -138,6 +138,11 @@ public final class ExternalChecker {
         @Override
         public void complete(long revision) {
             gone.forEach(ExternalChecker.this::deleted);
+            // A deregistration has two steps, and its agent may have ended between them.
+            services.listed()
+                    .filter(instance -> !checked.containsKey(ExternalService.key(instance.service(), instance.id())))
+                    .limit(ExternalService.MAX)
+                    .forEach(instance -> removeRecord(instance.service(), instance.id()));
             leftOut = leftOutKeys.size();
         }
     }
@@ -197,17 +202,21 @@ public final class ExternalChecker {
             Registration registration = known.registration;
             var unused = registration.deregister();
             drop(key);
-            warnOnFailure(registration, services.removeRecord(registration.service(), registration.id(), this::write));
+            removeRecord(registration.service(), registration.id());
         }
+    }
+
+    private void removeRecord(String service, String id) {
+        warnOnFailure(service + "/" + id, services.removeRecord(service, id, this::write));
     }
 
     private Future<KeyValue.TxnResult> write(List<Compare> conditions, List<Op> operations) {
         return agent.store().txn(conditions, operations, List.of());
     }
 
-    private static void warnOnFailure(Registration registration, Future<Void> removal) {
+    private static void warnOnFailure(String instance, Future<Void> removal) {
         removal.onFailure(cause -> LOG.warn(
-                "{} is not deregistered: {}; run 'rollcall deregister'", registration.name(), cause.getMessage()));
+                "{} is not deregistered: {}; run 'rollcall deregister {}'", instance, cause.getMessage(), instance));
     }
 
     private final class Owner implements Registration.Owner {
@@ -215,7 +224,7 @@ public final class ExternalChecker {
         public void criticalTooLong(Registration registration) {
             LOG.warn("{}: deregistered, because it has been critical for too long", registration.name());
             warnOnFailure(
-                    registration,
+                    registration.name(),
                     services.deregister(registration.service(), registration.id(), "", ExternalChecker.this::write));
         }
 

@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
@@ -223,6 +224,13 @@ public final class ExternalServices {
                         InstanceUsers.of(details.users().registration(), user),
                         InstanceOverride.NONE,
                         true)));
+    }
+
+    /** Returns the external instances that this agent's table holds. */
+    Stream<Instance> listed() {
+        return table.snapshot().services().stream()
+                .flatMap(view -> view.instances().stream())
+                .filter(instance -> instance.details().external());
     }
 
     /** Deletes an external instance that has no definition. */

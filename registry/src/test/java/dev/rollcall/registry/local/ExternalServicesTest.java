@@ -177,6 +177,15 @@ class ExternalServicesTest {
     }
 
     @Test
+    void nextCheckerRemovesARecordWithoutADefinition() throws IOException {
+        register(cluster.start("any"), db(CheckDefinition.tcp("10.0.0.9:5432")));
+        cluster.store.delete("rollcall/external/db/d1");
+        elect("checker");
+        cluster.advance(ofSeconds(1));
+        assertEquals(List.of(), cluster.store.keys("rollcall/"));
+    }
+
+    @Test
     void instanceOfAnAgentIsNotReplaced() throws IOException {
         Agent owner = cluster.start(
                 "rds", ServiceDefinition.named("db").id("d1").port(1).build());

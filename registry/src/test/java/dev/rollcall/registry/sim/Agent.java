@@ -1,11 +1,17 @@
 package dev.rollcall.registry.sim;
 
+import dev.rollcall.registry.agents.VanishedAgents;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.Probe;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.history.History;
+import dev.rollcall.registry.local.ExternalChecker;
+import dev.rollcall.registry.local.ExternalServices;
+import dev.rollcall.registry.local.InstanceRequests;
 import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.local.LocalServicesOptions;
+import dev.rollcall.registry.local.Presence;
+import dev.rollcall.registry.local.StoreWriter;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
@@ -24,6 +30,9 @@ final class Agent {
     final EndpointTable table;
     final LocalServices services;
     final History history;
+    final InstanceRequests requests;
+    final ExternalServices external;
+    final StoreWriter writer;
 
     private final World world;
     private final Host host;
@@ -46,6 +55,16 @@ final class Agent {
                 table,
                 new LocalServicesOptions(host.configured(), Duration.ofSeconds(1), host.savedServices(), false));
         history = new History(loop, store, host.name, world.random.nextBoolean(), table);
+        requests = new InstanceRequests(loop, store, services, table);
+        external = new ExternalServices(loop, store, table);
+        writer = (conditions, operations) -> store.txn(conditions, operations, List.of());
+        if (world.withOperators) {
+            ExternalChecker checker = new ExternalChecker(services, external);
+            VanishedAgents agents = new VanishedAgents(loop, store, Long.MAX_VALUE);
+            history.whileRecorder(checker::start, checker::stop);
+            history.whileRecorder(elected -> agents.start(), agents::stop);
+            new Presence(services, table, new Presence.Self("", "", "", () -> "client")).start();
+        }
     }
 
     private EndpointTable table() {

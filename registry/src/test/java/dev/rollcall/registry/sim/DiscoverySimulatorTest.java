@@ -3,7 +3,9 @@ package dev.rollcall.registry.sim;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
@@ -28,6 +30,23 @@ class DiscoverySimulatorTest {
         }
         assertEquals(EnumSet.allOf(Faults.Kind.class), seen);
         assertTrue(protectedLists > 0, "no list had suspects");
+    }
+
+    /** {@code -Dsim.operators=} sets the number of seeds. */
+    @Test
+    void pinnedSeedsWithOperators() {
+        List<String> faults = new ArrayList<>();
+        for (long seed = 1; seed <= Long.getLong("sim.operators", FEW_RUNS); seed++) {
+            try {
+                SeedRun.run(seed, true);
+            } catch (AssertionError violation) {
+                faults.add(String.valueOf(violation.getMessage())
+                        .lines()
+                        .findFirst()
+                        .orElse(""));
+            }
+        }
+        assertEquals(List.of(), faults);
     }
 
     @Test

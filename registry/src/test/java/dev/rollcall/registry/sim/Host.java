@@ -186,7 +186,8 @@ final class Host {
     /** Invariant: an agent never sends traffic to an instance whose check failed, or that was taken out. */
     void writing(Put put) {
         Instance instance = SimulatedStore.decode(put.key(), put.value());
-        if (instance == null) {
+        // A request leaves the status of a record as it is.
+        if (instance == null || put.lease() == Put.SAME_LEASE || put.value().contains("\"request\"")) {
             return;
         }
         world.trace(name + " writes " + instance.service() + "/" + instance.id() + " as " + instance.status());

@@ -27,12 +27,15 @@ final class Simulation {
 
     private final World world;
     private final Faults faults;
+    private final Operators operators;
 
     /** @param trace the faults, calls and writes */
     record Outcome(long events, Map<Faults.Kind, Integer> faults, long protectedLists, List<String> trace) {}
 
-    Simulation(long seed, Vertx vertx, Path directory) {
+    Simulation(long seed, boolean withOperators, Vertx vertx, Path directory) {
         world = new World(seed, vertx, directory);
+        world.withOperators = withOperators;
+        operators = new Operators(world);
         faults = new Faults(world);
     }
 
@@ -45,13 +48,20 @@ final class Simulation {
             world.hosts.forEach(Host::start);
             settle();
             faults.start();
+            if (world.withOperators) {
+                operators.start();
+            }
             world.events.run(FAULTS_MS);
             faults.stop();
+            operators.stop();
             settle();
             world.events.run(CONVERGENCE_MS);
             world.hosts.forEach(this::checkConverged);
             world.events.run(HISTORY_MS);
             checkHistory();
+            if (world.withOperators) {
+                operators.checkConverged();
+            }
         } catch (RuntimeException e) {
             throw (AssertionError) world.violation("an agent has thrown " + e).initCause(e);
         } finally {
@@ -97,7 +107,8 @@ final class Simulation {
             if (instance.status() == Status.SUSPECT) {
                 listed.remove(key);
                 stored.computeIfPresent(key, (same, hidden) -> hidden.status() == Status.STARTING ? null : hidden);
-            } else if (world.hosts.stream().flatMap(any -> any.apps.stream()).noneMatch(app -> key.equals(app.key()))) {
+            } else if (!instance.details().external()
+                    && world.hosts.stream().flatMap(any -> any.apps.stream()).noneMatch(app -> key.equals(app.key()))) {
                 throw world.violation(host.name + " lists " + key + ", which no host has");
             }
         }

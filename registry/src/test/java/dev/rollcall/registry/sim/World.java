@@ -28,6 +28,9 @@ final class World {
     /** Number of lists with suspects that the invariants have checked. */
     long protectedLists;
 
+    /** Whether agents are listed, and {@link Operators} change instances. */
+    boolean withOperators;
+
     private final long seed;
     private final Path directory;
     private final List<String> trace = new ArrayList<>();
