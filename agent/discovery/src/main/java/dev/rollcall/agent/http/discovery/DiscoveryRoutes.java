@@ -7,6 +7,7 @@ import dev.rollcall.agent.catalog.InstanceSearch;
 import dev.rollcall.agent.catalog.PagedList;
 import dev.rollcall.agent.catalog.QueryFailures;
 import dev.rollcall.agent.catalog.Selection;
+import dev.rollcall.agent.catalog.TextSearch;
 import dev.rollcall.agent.http.AllowedMethods;
 import dev.rollcall.agent.http.Bodies;
 import dev.rollcall.agent.http.CrossOriginFilter;
@@ -258,6 +259,7 @@ public final class DiscoveryRoutes {
         catalog.all()
                 .compose(all -> all.paged() ? Future.succeededFuture(all) : filtered(context, all, catalog::query))
                 .compose(all -> all.readable(context))
+                .compose(all -> new TextSearch(context, catalog).in(all))
                 .onSuccess(selection -> {
                     if (selection.paged()) {
                         jsonHead(context).putHeader("Age", "0");
@@ -270,7 +272,8 @@ public final class DiscoveryRoutes {
     }
 
     private Future<List<ServiceView>> filtered(RoutingContext context, List<ServiceView> page) {
-        return filtered(context, page, filter -> catalog.query(page, filter));
+        return filtered(context, page, filter -> catalog.query(page, filter))
+                .compose(some -> new TextSearch(context, catalog).in(some));
     }
 
     /** Returns the data that matches the filter of the request, or all data if there is no filter. */
@@ -342,8 +345,8 @@ public final class DiscoveryRoutes {
     }
 
     private void admitStream(RoutingContext context) {
-        if (context.request().getParam("filter") != null) {
-            throw new RejectedException(400, "event streams do not support filters");
+        if (context.request().getParam("filter") != null || context.request().getParam(TextSearch.PARAMETER) != null) {
+            throw new RejectedException(400, "event streams do not support filters or searches");
         }
         if (streams.incrementAndGet() > limits.streams()) {
             streams.decrementAndGet();
