@@ -142,7 +142,8 @@ class InstanceRequestsTest {
         Agent owner = cluster.start("owner", WEB);
         Agent other = cluster.start("other");
         owner.pause();
-        String error = String.valueOf(other.call(override(set(Part.DRAIN, null))).cause());
+        String error =
+                String.valueOf(other.call(override(set(Part.DRAIN, null))).cause());
         assertTrue(error.contains("owner of web/w1 does not respond, and nothing was changed"), error);
 
         owner.resume();
