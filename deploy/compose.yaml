@@ -25,6 +25,8 @@ x-voter-environment: &voter-environment
   ROLLCALL_INITIAL_CLUSTER: voter-1=http://voter-1:2380,voter-2=http://voter-2:2380,voter-3=http://voter-3:2380
   # A voter whose volume was lost rejoins by itself.
   ROLLCALL_VOTERS: "3"
+  # Hourly, in /data/backups. Mount another disk there, or they are lost with the volume.
+  ROLLCALL_BACKUP_DIR: backups
   ROLLCALL_LISTEN_PEER_URLS: http://0.0.0.0:2380
   ROLLCALL_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
   ROLLCALL_LISTEN_METRICS_URLS: http://0.0.0.0:2381
