@@ -235,7 +235,7 @@ public final class Agent {
         config.log().warnings().forEach(log::warn);
         // By default SIGHUP stops a JVM. A signal during the start takes effect after it.
         CompletableFuture<Reloader> reloader = new CompletableFuture<>();
-        if (!Signals.handle("HUP", () -> reloader.join().reload())) {
+        if (!Signals.handle("HUP", () -> reloader.join().reloadForSignal(System.getenv("RUNTIME_DIRECTORY")))) {
             log.warn("this JVM allows no handler for SIGHUP, which therefore stops the agent: use 'rollcall reload'");
         }
         AtomicBoolean failed = new AtomicBoolean();

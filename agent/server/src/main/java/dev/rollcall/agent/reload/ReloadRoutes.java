@@ -7,10 +7,11 @@ import dev.rollcall.agent.http.AllowedMethods;
 import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.Problem;
 import dev.rollcall.agent.http.RequestFailures;
+import dev.rollcall.agent.http.body.BodyMemory;
+import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import io.vertx.core.Future;
-import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
@@ -21,8 +22,11 @@ public final class ReloadRoutes {
     private static final String PATH = "/v1/agent/reload";
 
     /** Some clients send {@code {}} or {@code null} for no body. */
-    private static final String NO_BODY = "0*[0-4]";
+    private static final int MAX_BODY_BYTES = 4;
 
+    private static final int TOO_LARGE = 413;
+
+    private final BodyReader bodies = new BodyReader(new BodyMemory(Long.MAX_VALUE), MAX_BODY_BYTES);
     private final Reloader reloader;
     private final Gate gate;
 
@@ -42,14 +46,21 @@ public final class ReloadRoutes {
                 .failureHandler(context -> RequestFailures.respond(context, 0, errors))
                 .handler(new CrossOriginFilter(errors))
                 .handler(gate::identifyWriter)
+                .handler(this::refuseBody)
                 .handler(this::reload);
     }
 
+    private void refuseBody(RoutingContext context) {
+        bodies.read(context, body -> Future.succeededFuture())
+                .onSuccess(none -> context.next())
+                .onFailure(cause -> context.fail(
+                        cause instanceof RejectedException rejected && rejected.status() == TOO_LARGE
+                                ? new RejectedException(
+                                        400, "a reload takes no body: it reads the --services-file of the agent")
+                                : cause));
+    }
+
     private void reload(RoutingContext context) {
-        String length = context.request().getHeader(HttpHeaders.CONTENT_LENGTH);
-        if (length != null && !length.matches(NO_BODY)) {
-            throw new RejectedException(400, "a reload takes no body: it reads the --services-file of the agent");
-        }
         Permit permit = Permit.of(context);
         permit.ownsAgent()
                 .compose(owner -> owner

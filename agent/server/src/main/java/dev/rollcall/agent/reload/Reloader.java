@@ -9,9 +9,14 @@ import dev.rollcall.registry.model.ServiceDefinition;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,6 +27,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Reloader {
     private static final Logger log = LoggerFactory.getLogger(Reloader.class);
+    private static final String RESULT_FILE = "rollcall-reload";
 
     private final Vertx vertx;
     private final ServiceSource source;
@@ -54,6 +60,29 @@ public final class Reloader {
         next = shared;
         runNext();
         return shared.future();
+    }
+
+    /**
+     * Reloads for SIGHUP. A signal has no response, so the systemd unit creates an empty file before it sends one, and waits for
+     * the result in it.
+     *
+     * @param runtimeDirectory value of {@code RUNTIME_DIRECTORY}; null without systemd
+     */
+    public void reloadForSignal(@Nullable String runtimeDirectory) {
+        // A drop-in can add directories to that of the unit.
+        List<Path> waiting = Stream.ofNullable(runtimeDirectory)
+                .flatMap(list -> Pattern.compile(":").splitAsStream(list))
+                .map(directory -> Path.of(directory, RESULT_FILE))
+                .filter(Files::isRegularFile)
+                .toList();
+        reload().onComplete(result -> {
+            String line =
+                    result.succeeded() ? "ok" : String.valueOf(result.cause().getMessage());
+            waiting.forEach(file -> vertx.fileSystem()
+                    .writeFile(file.toString(), Buffer.buffer(line + "\n"))
+                    .onFailure(
+                            cause -> log.warn("cannot tell systemd the result of the reload: {}", cause.getMessage())));
+        });
     }
 
     private synchronized void runNext() {

@@ -10,6 +10,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -26,7 +27,7 @@ class ReloadIT {
         write(services, "old", "blue");
         try (AgentProcess agent = AgentProcess.singleVoter("n1", directory)) {
             // The tests may run under nohup.
-            agent.under(List.of("env", "--default-signal=HUP"), Map.of())
+            agent.under(List.of("env", "--default-signal=HUP"), Map.of("RUNTIME_DIRECTORY", directory.toString()))
                     .withArguments(
                             "--services-file=" + services,
                             "--drain-delay=0s",
@@ -45,11 +46,15 @@ class ReloadIT {
             HttpResponse<String> refused = send("PUT", url, "");
             assertEquals(400, refused.statusCode());
             assertTrue(refused.body().startsWith(broken + ": line 3, column 11: port: "), refused.body());
+            AgentProcess.Result ofUnit = reloadAsUnit(agent, directory);
+            assertEquals(1, ofUnit.exitCode());
+            assertTrue(ofUnit.output().startsWith(broken + ": line 3, column 11: port: "), ofUnit::output);
             assertFalse(refused.body().contains("secret") || agent.log().contains("secret"), agent::log);
             assertEquals(1, monitor.metric("rollcall_reload_failed"));
 
             Files.delete(broken);
             assertEquals(400, send("POST", url, "services: []").statusCode());
+            assertEquals(400, send("PUT", url, chunked("services: []")).statusCode());
             assertEquals(
                     new AgentProcess.Result(0, "added new/new-1\nchanged web/web-1\nremoved old/old-1\n"),
                     AgentProcess.command(AgentProcess.currentJar(), "reload", "--endpoints=" + url));
@@ -61,13 +66,25 @@ class ReloadIT {
                     () -> !monitor.get("/v1/services/old?all=true").body().contains("old-1"));
             assertEquals(
                     "{\"added\":[],\"changed\":[],\"removed\":[],\"warnings\":[]}",
-                    send("PUT", url, "").body());
+                    send("PUT", url, chunked("")).body());
 
             write(services, "web", "red");
-            agent.signal("HUP");
+            assertEquals(new AgentProcess.Result(0, ""), reloadAsUnit(agent, directory));
             awaitTag(monitor, "web", "red");
             assertEquals(0, agent.terminate());
         }
+    }
+
+    /** Runs the command of the systemd unit, which sends SIGHUP. */
+    private static AgentProcess.Result reloadAsUnit(AgentProcess agent, Path runtimeDirectory) throws Exception {
+        String unit = Files.readString(Path.of("../../deploy/systemd/rollcall.service"));
+        String command = unit.replace("\\\n", " ").replaceFirst("(?s).*\nExecReload=([^\n]*).*", "$1");
+        ProcessBuilder builder = new ProcessBuilder("sh", "-c", "timeout 60 " + command).redirectErrorStream(true);
+        builder.environment().put("MAINPID", Long.toString(agent.pid()));
+        builder.environment().put("RUNTIME_DIRECTORY", runtimeDirectory.toString());
+        Process process = builder.start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        return new AgentProcess.Result(process.waitFor(), output);
     }
 
     private static void write(Path directory, String name, String tag) throws IOException {
@@ -84,10 +101,19 @@ class ReloadIT {
                         .contains('"' + tag + '"'));
     }
 
+    private static HttpRequest.BodyPublisher chunked(String body) {
+        return HttpRequest.BodyPublishers.fromPublisher(HttpRequest.BodyPublishers.ofString(body));
+    }
+
     private static HttpResponse<String> send(String method, String url, String body) throws Exception {
+        return send(method, url, HttpRequest.BodyPublishers.ofString(body));
+    }
+
+    private static HttpResponse<String> send(String method, String url, HttpRequest.BodyPublisher body)
+            throws Exception {
         HttpRequest request = HttpRequest.newBuilder(URI.create(url + "/v1/agent/reload"))
                 .version(HttpClient.Version.HTTP_1_1)
-                .method(method, HttpRequest.BodyPublishers.ofString(body))
+                .method(method, body)
                 .build();
         return HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
     }
