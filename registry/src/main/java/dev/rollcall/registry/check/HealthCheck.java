@@ -209,7 +209,13 @@ final class HealthCheck {
     /** Returns the limit for the time that this check may not be healthy; null if it is, or if there is none. */
     @Nullable
     Duration deregisterAfter() {
-        return failed() ? definition.deregisterAfter() : null;
+        if (!failed()) {
+            return null;
+        }
+        // A command that lives has one more TTL to reach an agent that was restarted.
+        return definition.isHeartbeatOfRun() && definition.action() instanceof CheckAction.Ttl heartbeat
+                ? heartbeat.ttl()
+                : definition.deregisterAfter();
     }
 
     private void expired(CheckResult result) {

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class CriticalTimer {
     static final String PREFIX = "rollcall/critical/";
 
-    /** Minimum time that an instance gets in each run of the agent, in milliseconds. */
+    /** Minimum time that an instance gets in each run of the agent, in milliseconds, unless its limit is shorter. */
     static final long MIN_MS = 60_000;
 
     private static final long MIN_LEASE_SECONDS = 86_400;
@@ -107,7 +107,7 @@ final class CriticalTimer {
         loop.cancel(timer);
         Duration running = limit;
         if (running != null) {
-            long dueMs = Math.max(sinceMs + running.toMillis(), seenSinceMs + minMs);
+            long dueMs = Math.max(sinceMs + running.toMillis(), seenSinceMs + Math.min(minMs, running.toMillis()));
             timer = loop.after(dueMs - loop.currentTimeMillis(), () -> {
                 if (!closed && limit != null) {
                     onExpired.run();

@@ -163,6 +163,11 @@ public record CheckDefinition(
         return of(CheckAction.tcp(hostPort, null));
     }
 
+    /** Whether {@code rollcall run} renews this check while it lives. Known by its name, which every release accepts. */
+    public boolean isHeartbeatOfRun() {
+        return action instanceof CheckAction.Ttl && name.equals("rollcall run");
+    }
+
     /** Returns a builder with the values of this definition. */
     public Builder toBuilder() {
         return new Builder(action)

@@ -74,6 +74,8 @@ final class LocalRegistration implements Registration {
                 .getJsonArray("Checks")
                 .add(new JsonObject()
                         .put("CheckID", checkId)
+                        // The agent knows this name: the instance is starting at first, and ends one TTL after the
+                        // check.
                         .put("Name", "rollcall run")
                         .put("Notes", describe(ProcessHandle.current()))
                         .put("Status", status)

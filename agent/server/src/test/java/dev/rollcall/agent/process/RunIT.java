@@ -78,6 +78,15 @@ class RunIT {
     }
 
     @Test
+    void isStartingUntilItsChecksPass() throws Exception {
+        try (RunningCommand run = local("slow", "--check=ttl:1h", "--", "sh", "-c", SCRIPT)) {
+            Await.until(
+                    "it runs", () -> !run.out().isEmpty() && !instances("slow").isEmpty());
+            assertEquals("starting", instances("slow").getJsonObject(0).getString("status"));
+        }
+    }
+
+    @Test
     void drainsOnlyItsInstanceBeforeTheProcessGetsCtrlC() throws Exception {
         try (RunningCommand first = local("two", "--service-id=a", "--drain-delay=1h", "--", "sh", "-c", SCRIPT);
                 RunningCommand second = local("two", "--service-id=b", "--drain-delay=0", "--", "sh", "-c", SCRIPT)) {
@@ -152,8 +161,7 @@ class RunIT {
             Await.until(
                     "both processes end",
                     () -> local.out().contains("TERM") && own.out().contains("TERM"));
-            Await.until("the own agent deregisters", () -> instances("killed").size() == 1);
-            Await.until("the other instance expires", () -> endpoints("killed").isEmpty());
+            Await.until("both instances end", () -> instances("killed").isEmpty());
         }
     }
 

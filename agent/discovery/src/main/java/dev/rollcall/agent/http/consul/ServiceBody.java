@@ -2,8 +2,10 @@ package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.agent.http.consul.common.JsonBody;
 import dev.rollcall.registry.dns.DerivedLabel;
+import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.Status;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,9 +58,17 @@ final class ServiceBody {
         if (check.isSet()) {
             checks.add(0, check);
         }
+        List<CheckDefinition> parsed = new ArrayList<>();
         for (int number = 1; number <= checks.size(); number++) {
             String defaultId = "service:" + id + (checks.size() == 1 ? "" : ":" + number);
-            service.check(CheckBody.parse(checks.get(number - 1), defaultId, Check.defaultName(name)));
+            parsed.add(CheckBody.parse(checks.get(number - 1), defaultId, Check.defaultName(name)));
+        }
+        // Consul's API has no word for starting, which the process of rollcall run is until its checks pass.
+        boolean ofRun = parsed.stream().anyMatch(CheckDefinition::isHeartbeatOfRun);
+        for (CheckDefinition each : parsed) {
+            boolean starting = ofRun && each.initialStatus() == Status.CRITICAL;
+            service.check(
+                    starting ? each.toBuilder().initialStatus(Status.STARTING).build() : each);
         }
         // There are no ACLs. The others are fields of a service that the client has read.
         body.ignore("Token", "Service", "Datacenter", "ContentHash", "CreateIndex", "ModifyIndex");
