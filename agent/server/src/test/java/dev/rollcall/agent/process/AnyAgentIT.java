@@ -100,15 +100,14 @@ class AnyAgentIT {
         db.close();
         await(other, "GET /v1/services/db?all=true", "'status':'critical'");
         await(other, "GET /v1/services/db/history", "critical");
-        assertEquals(
-                List.of("critical", "passing", "starting"),
-                new JsonObject(ok(other, "GET /v1/services/db/history"))
-                        .getJsonArray("events").stream()
-                                .map(JsonObject.class::cast)
-                                .filter(event -> !event.getString("event").equals("changed"))
-                                .map(event -> event.getString("status"))
-                                .sorted()
-                                .toList());
+        // Newest first. A history that begins after the registration lacks "starting".
+        List<String> statuses = new JsonObject(ok(other, "GET /v1/services/db/history"))
+                .getJsonArray("events").stream()
+                        .map(JsonObject.class::cast)
+                        .filter(event -> !event.getString("event").equals("changed"))
+                        .map(event -> event.getString("status"))
+                        .toList();
+        assertTrue(String.join(" ", statuses).matches("critical passing( starting)?"), statuses::toString);
         return checker;
     }
 
