@@ -67,6 +67,12 @@
       <scope>runtime</scope>
     </dependency>
     <dependency>
+      <!-- In lib, but not on the class path of the jar: see IndexLoader. Maven projects get it through agent/discovery. -->
+      <groupId>com.hazelcast</groupId>
+      <artifactId>hazelcast</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-core</artifactId>
     </dependency>
@@ -300,6 +306,17 @@
               <outputDirectory>${distribution.directory}/lib</outputDirectory>
               <includeScope>runtime</includeScope>
               <excludeGroupIds>org.bouncycastle</excludeGroupIds>
+            </configuration>
+          </execution>
+          <execution>
+            <id>hazelcast</id>
+            <goals>
+              <goal>copy-dependencies</goal>
+            </goals>
+            <phase>package</phase>
+            <configuration>
+              <outputDirectory>${distribution.directory}/lib</outputDirectory>
+              <includeGroupIds>com.hazelcast</includeGroupIds>
             </configuration>
           </execution>
         </executions>

@@ -127,17 +127,18 @@ class AgentRulesTest {
             .because("they would replace those that count requests: use ClientDisconnect");
 
     @ArchTest
-    static final ArchRule HAZELCAST_STAYS_IN_THE_CATALOG = noClasses()
-            .that()
-            .resideOutsideOfPackage(AGENT + "catalog..")
-            .should()
-            .dependOnClassesThat()
-            .resideInAPackage("com.hazelcast..");
-
-    @ArchTest
-    static final ArchRule HAZELCAST_INTERNALS_STAY_IN_ONE_PACKAGE = noClasses()
+    static final ArchRule HAZELCAST_STAYS_IN_ONE_PACKAGE = noClasses()
             .that()
             .resideOutsideOfPackage(AGENT + "catalog.hazelcast..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage("com.hazelcast..", AGENT + "catalog.hazelcast..")
+            .because("only IndexLoader finds Hazelcast in an installation");
+
+    @ArchTest
+    static final ArchRule HAZELCAST_INTERNALS_ONLY_DISABLE_ITS_NETWORK = noClasses()
+            .that()
+            .haveNameNotMatching(".*[.]catalog[.]hazelcast[.](EmbeddedHazelcast|Offline).*")
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage("com.hazelcast.instance..", "com.hazelcast.internal..", "com.hazelcast.spi..");

@@ -103,14 +103,13 @@ public final class Catalog {
 
     /** @param voter answers while the table holds single services */
     public Catalog(Vertx vertx, EndpointTable table, boolean enabled, long maxInstances, VoterClient voter) {
-        // A method reference would load Hazelcast classes immediately.
         this(
                 vertx,
                 table,
                 enabled,
                 new Limits(maxInstances, 2_000, 5_000),
                 MemoryCheck::obstacle,
-                () -> InstanceIndex.start(),
+                IndexLoader::start,
                 voter);
     }
 
@@ -466,7 +465,7 @@ public final class Catalog {
                 updateLater();
                 return null;
             }
-            Expression expression = IndexPredicates.indexed(filter.expression());
+            Expression expression = index.indexed(filter.expression());
             return expression != null && (index.size() <= SMALL_INDEX || isSelective(expression, all, index.size()))
                     ? index.find(expression)
                     : null;

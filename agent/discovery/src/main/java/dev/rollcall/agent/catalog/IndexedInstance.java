@@ -8,12 +8,12 @@ import java.util.List;
 public final class IndexedInstance {
     private final Instance instance;
 
-    IndexedInstance(Instance instance) {
+    public IndexedInstance(Instance instance) {
         this.instance = instance;
     }
 
     /** Returns the key in the map. */
-    static String key(Instance instance) {
+    public static String key(Instance instance) {
         return instance.service() + "/" + instance.id();
     }
 
@@ -21,11 +21,11 @@ public final class IndexedInstance {
      * Encodes a metadata pair as one value. The encoding is ambiguous if a key contains {@code =}, so results have to
      * be checked.
      */
-    static String pair(String key, String value) {
+    public static String pair(String key, String value) {
         return key + "=" + value;
     }
 
-    Instance instance() {
+    public Instance instance() {
         return instance;
     }
 

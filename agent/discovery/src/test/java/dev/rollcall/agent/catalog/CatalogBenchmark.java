@@ -57,7 +57,7 @@ public final class CatalogBenchmark {
         long resident = residentKib();
         int threads = ManagementFactory.getThreadMXBean().getThreadCount();
         long start = System.nanoTime();
-        InstanceIndex index = InstanceIndex.start();
+        InstanceIndex index = IndexLoader.start();
         long started = System.nanoTime();
         index.update(snapshot, Integer.MAX_VALUE);
         long filled = System.nanoTime();
@@ -74,7 +74,7 @@ public final class CatalogBenchmark {
         out.println("| Filter | Found | All instances, p50 us | Index, p50 us |\n|---|---|---|---|");
         for (Map.Entry<String, String> named : FILTERS.entrySet()) {
             Filter filter = Filter.parse(named.getValue());
-            Expression indexed = IndexPredicates.indexed(filter.expression());
+            Expression indexed = index.indexed(filter.expression());
             IntSupplier scan = () -> (int) snapshot.services().stream()
                     .flatMap(view -> view.instances().stream())
                     .filter(instance -> filter.matches(instance, CatalogBenchmark::noLimit))

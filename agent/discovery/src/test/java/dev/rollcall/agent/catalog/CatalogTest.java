@@ -67,7 +67,7 @@ class CatalogTest {
 
     @Test
     void queriesReturnLatestStateOfTable() {
-        Catalog created = catalog(InstanceIndex::start, DEFAULT_LIMITS);
+        Catalog created = catalog(IndexLoader::start, DEFAULT_LIMITS);
         assertEquals(List.of("web/b"), ids(created, "zone == us"));
         for (int round = 0; round < 20; round++) {
             String zone = "z" + round;
@@ -91,7 +91,7 @@ class CatalogTest {
         Catalog created = catalog(
                 () -> {
                     starts.incrementAndGet();
-                    return InstanceIndex.start();
+                    return IndexLoader.start();
                 },
                 DEFAULT_LIMITS);
         assertEquals(State.IDLE, created.status().state());
@@ -109,7 +109,7 @@ class CatalogTest {
         Catalog created = catalog(
                 () -> {
                     go.join();
-                    return InstanceIndex.start();
+                    return IndexLoader.start();
                 },
                 new Catalog.Limits(1_000, 1, 0));
         assertEquals(List.of("web/a"), ids(created, "zone == eu"));
@@ -125,7 +125,7 @@ class CatalogTest {
             if (starts.incrementAndGet() == 1) {
                 throw new NoClassDefFoundError("com/hazelcast/Gone");
             }
-            return InstanceIndex.start();
+            return IndexLoader.start();
         };
         Catalog withLongRetryDelay = catalog(factory, new Catalog.Limits(1_000, LONG_MS, LONG_MS));
         for (int query = 0; query < 3; query++) {
@@ -162,7 +162,7 @@ class CatalogTest {
 
     @Test
     void clearsIndexThatExceedsLimit() {
-        Catalog created = catalog(InstanceIndex::start, new Catalog.Limits(2, LONG_MS, 0));
+        Catalog created = catalog(IndexLoader::start, new Catalog.Limits(2, LONG_MS, 0));
         assertEquals(List.of("web/a"), ids(created, "zone == eu"));
         assertEquals(2, created.status().instances());
         store.put(instance("web", "c", "eu"));
@@ -175,7 +175,7 @@ class CatalogTest {
 
     @Test
     void instanceWithManyTagsCountsWithItsSize() {
-        Catalog created = catalog(InstanceIndex::start, new Catalog.Limits(100, LONG_MS, 0));
+        Catalog created = catalog(IndexLoader::start, new Catalog.Limits(100, LONG_MS, 0));
         Instance small = instance("web", "c", "eu");
         store.put(Instance.builder("web", "c", small.agent())
                 .address(small.address(), small.port())
@@ -198,7 +198,7 @@ class CatalogTest {
                     go.join();
                     return "too little";
                 },
-                InstanceIndex::start,
+                IndexLoader::start,
                 noVoter());
         List<Future<Selection>> waiting = IntStream.range(0, Catalog.MAX_QUERIES)
                 .mapToObj(i -> created.query("zone == eu"))

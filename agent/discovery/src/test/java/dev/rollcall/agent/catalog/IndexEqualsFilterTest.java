@@ -41,7 +41,7 @@ class IndexEqualsFilterTest {
     void indexFilterAndReferenceAgree() {
         Vertx vertx = Vertx.vertx();
         InstanceStore store = new InstanceStore(vertx, instances(INSTANCES));
-        InstanceIndex index = InstanceIndex.start();
+        InstanceIndex index = IndexLoader.start();
         int indexed = 0;
         try {
             for (int round = 0; round < ROUNDS; round++) {
@@ -78,7 +78,7 @@ class IndexEqualsFilterTest {
                 .filter(instance -> reference.passes().test(InstanceRecord.encode(instance)))
                 .collect(Collectors.toSet());
         assertEquals(expected, passing(filter, all), reference.text());
-        Expression expression = IndexPredicates.indexed(filter.expression());
+        Expression expression = index.indexed(filter.expression());
         if (expression == null) {
             return false;
         }

@@ -1,4 +1,4 @@
-/** Embedded Hazelcast without network access. The only package that uses non-public Hazelcast classes. */
+/** The index in an embedded Hazelcast without network access. The only package that uses Hazelcast. */
 @NullMarked
 @API(status = API.Status.INTERNAL)
 package dev.rollcall.agent.catalog.hazelcast;

@@ -1,7 +1,8 @@
-package dev.rollcall.agent.catalog;
+package dev.rollcall.agent.catalog.hazelcast;
 
 import com.hazelcast.query.Predicate;
 import com.hazelcast.query.Predicates;
+import dev.rollcall.agent.catalog.IndexedInstance;
 import dev.rollcall.agent.catalog.filter.Expression;
 import dev.rollcall.agent.catalog.filter.Field;
 import java.util.List;
