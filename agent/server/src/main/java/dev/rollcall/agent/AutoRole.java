@@ -422,6 +422,11 @@ final class AutoRole implements AgentRole {
     }
 
     @Override
+    public boolean needsUser() {
+        return current().needsUser();
+    }
+
+    @Override
     public long spreadMs() {
         return current().spreadMs();
     }

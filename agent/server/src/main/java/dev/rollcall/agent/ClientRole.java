@@ -26,6 +26,7 @@ final class ClientRole implements AgentRole {
     private final Backend ownBackend;
     private final MemberDiscovery members;
     private final @Nullable AuthenticatedBackend login;
+    private final boolean hasServices;
 
     ClientRole(Vertx vertx, AgentConfig config) {
         this(
@@ -41,6 +42,7 @@ final class ClientRole implements AgentRole {
      */
     ClientRole(Vertx vertx, AgentConfig config, List<Endpoint> known, LongPredicate isSelf) {
         this.vertx = vertx;
+        this.hasServices = !config.discovery().services().isEmpty();
         ClientOptions options =
                 ClientOptions.DEFAULT.withTls(config.tls().members()).forForwarding();
         this.upstream = new Upstream(vertx, known, options, new Random());
@@ -71,6 +73,11 @@ final class ClientRole implements AgentRole {
     @Override
     public @Nullable AuthenticatedBackend login() {
         return login;
+    }
+
+    @Override
+    public boolean needsUser() {
+        return hasServices;
     }
 
     @Override

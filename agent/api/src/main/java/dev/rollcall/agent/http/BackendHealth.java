@@ -41,6 +41,11 @@ public final class BackendHealth implements HealthSource {
             return false;
         }
 
+        /** Whether the agent is configured with services, which it cannot register as an unknown user. */
+        default boolean needsUser() {
+            return false;
+        }
+
         /** Progress of a snapshot that is being received, as text; null if there is none. */
         default @Nullable String arriving() {
             return null;
@@ -106,8 +111,12 @@ public final class BackendHealth implements HealthSource {
         // Require a leader, because without one a linearizable read would only fail after its deadline.
         Future<byte[]> response =
                 call(EtcdMethod.RANGE, linearizable ? LINEARIZABLE : SERIALIZABLE, linearizable && holdsStore());
-        return response.transform((read, failure) ->
-                failure == null || isAuthError(failure) ? Future.succeededFuture() : Future.failedFuture(failure));
+        return response.transform((read, failure) -> {
+            if (failure != null && role.needsUser() && EtcdError.USER_EMPTY.matches(failure)) {
+                return Future.failedFuture("authentication is enabled: set --agent-user and --agent-password-file");
+            }
+            return failure == null || isAuthError(failure) ? Future.succeededFuture() : Future.failedFuture(failure);
+        });
     }
 
     @Override

@@ -119,6 +119,11 @@ final class Identities {
         return reader == null ? of(ANONYMOUS, false) : of(Own.READER, () -> reader, false);
     }
 
+    /** Returns the rights of the user of those requests to Consul's keys that have no credentials. */
+    Future<Rights> ofReaderOrAgent() {
+        return users.reader() == null ? ofAgent(false) : ofReader();
+    }
+
     /** Returns whether {@link #ofReader} may read a service, if that needs no call; otherwise null. */
     @Nullable
     Future<Boolean> ofReaderAtOnce(String service) {

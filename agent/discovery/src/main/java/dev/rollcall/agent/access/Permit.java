@@ -122,13 +122,15 @@ public final class Permit {
                 .recover(cause -> Future.failedFuture(
                         !StoreErrors.isDenied(cause)
                                 ? cause
-                                : gate.refuse(
-                                        context,
-                                        403,
-                                        userOrAgent(),
-                                        "Permission denied: neither the caller nor the user of this agent may read and write all keys of "
-                                                + service + ": send a token of its owner; 'rollcall auth grant-service "
-                                                + service + "' grants them")));
+                                : gate.refuse(context, 403, userOrAgent(), deniedToBoth(caller, service))));
+    }
+
+    private static String deniedToBoth(Caller caller, String service) {
+        String who = caller.token() == null && caller.commonName() != null
+                ? "a client agent limits a certificate to the keys of its own user, so the caller may not"
+                : "neither the caller nor the user of this agent may";
+        return "Permission denied: " + who + " read and write all keys of " + service
+                + ": send a token of its owner; 'rollcall auth grant-service " + service + "' grants them";
     }
 
     /** See {@link Gate#writeFor}. */

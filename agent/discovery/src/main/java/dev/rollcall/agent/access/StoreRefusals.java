@@ -18,6 +18,7 @@ import io.vertx.core.Future;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 
 /** Counts and logs the calls that the store refuses by itself: those of etcd's API and of Consul's keys. Thread-safe. */
 public final class StoreRefusals {
@@ -41,19 +42,21 @@ public final class StoreRefusals {
     public void noteFailure(RoutingContext context) {
         Throwable cause = context.failure();
         if (cause != null && StoreErrors.isDenied(cause)) {
-            note(gate.caller(context), Gate.route(context.request()), cause);
+            Caller caller = gate.caller(context);
+            note(
+                    caller,
+                    () -> caller.hasCredentials() ? identities.of(caller, false) : identities.ofReaderOrAgent(),
+                    Gate.route(context.request()),
+                    cause);
         }
     }
 
-    private void note(Caller caller, String route, Throwable cause) {
+    private void note(Caller caller, Supplier<Future<Rights>> rights, String route, Throwable cause) {
         refusals.add(
                 StoreErrors.status(cause),
                 route,
                 caller.address(),
-                () -> identities
-                        .of(caller, false)
-                        .map(Rights::user)
-                        .otherwise(Objects.toString(caller.commonName(), "")),
+                () -> rights.get().map(Rights::user).otherwise(Objects.toString(caller.commonName(), "")),
                 String.valueOf(cause.getMessage()));
     }
 
@@ -68,7 +71,7 @@ public final class StoreRefusals {
                 return store.unary(method, request, context).onFailure(cause -> {
                     if (EtcdError.AUTH_FAILED.matches(cause)
                             || (StoreErrors.status(cause) == 403 && !isRoutine(method, request))) {
-                        note(context.caller(), method.path(), cause);
+                        note(context.caller(), () -> identities.of(context.caller(), false), method.path(), cause);
                     }
                 });
             }

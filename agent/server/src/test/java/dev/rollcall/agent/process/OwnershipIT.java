@@ -8,6 +8,7 @@ import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.agent.store.TokenFormats;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonObject;
+import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
@@ -160,7 +161,9 @@ class OwnershipIT {
         assertFalse(n1.log().contains("refused /etcdserverpb.KV/Range"), n1::log);
 
         // The voters have no flags for a user.
-        assertFalse(expect(200, Who.ANONYMOUS, voter, "GET /v1/members").contains("\"term\":null"));
+        Await.until(
+                "both members respond",
+                () -> !expect(200, Who.ANONYMOUS, voter, "GET /v1/members").contains("\"term\":null"));
         expect(200, Who.LOCAL, voter, "POST /v1/agent/drain");
         Who payments = token("payments");
         for (String key : List.of(
@@ -180,6 +183,8 @@ class OwnershipIT {
         assertTrue(callers.run(sidecar, "kv", "put", "other", "1", root[0], root[1])
                 .output()
                 .contains("the agent's user payments"));
+        String external = "POST /v1/external {\"service\":\"orders\",\"address\":\"127.0.0.7\",\"port\":80}";
+        assertTrue(expect(403, Who.withCertificate("root"), sidecar, external).contains("a certificate"));
         expect(200, Who.withCertificate("root"), sidecar, "GET /debug/config");
         Who forged = Who.withToken(new TokenFormats.Forwarded("root", payments.token()).encode());
         expect(401, forged, voter, "POST /v1/agent/drain");
@@ -424,6 +429,58 @@ class OwnershipIT {
         expect(401, Who.ANONYMOUS, sidecar, DRAIN);
         expect(503, Who.withToken("unknown"), sidecar, DRAIN);
         expect(401, Who.LOCAL, sidecar, "GET /debug/config");
+    }
+
+    @Test
+    void callerOnTheHostIsNamedAsTheUserOfTheAgent() {
+        startVoter();
+        setUpUsers();
+        AgentProcess agent = startSidecar();
+        expect(200, Who.LOCAL, sidecar, Callers.register("payments", "p1"));
+        Await.until("the history has begun", () -> history(Who.LOCAL, sidecar).size() == 1);
+        expect(200, Who.LOCAL, sidecar, "POST /v1/services/payments/confirm");
+        Await.until("both are recorded", () -> history(Who.LOCAL, sidecar).size() == 2);
+        assertEquals(List.of("confirmed payments", "registered payments"), history(Who.LOCAL, sidecar));
+
+        expect(403, Who.LOCAL, sidecar, "PUT /v1/kv/a");
+        Await.until("the refusal is logged", () -> agent.log().contains("refused PUT /v1/kv/a"));
+        assertTrue(agent.log().contains("for user payments: etcdserver: permission denied"), agent::log);
+    }
+
+    @Test
+    void agentThatNeedsAUserForItsServiceIsNotReady() {
+        startVoter();
+        String join = "--join=127.0.0.1:" + voter;
+        int proxy = ports.get(4);
+        start("sidecar", sidecar, join, "--service=payments", "--service-port=" + voter);
+        start("proxy", proxy, join);
+        callers.awaitStatus(200, Who.LOCAL, sidecar, "GET /readyz");
+        callers.awaitStatus(200, Who.LOCAL, proxy, "GET /readyz");
+        setUpUsers();
+        assertTrue(expect(503, Who.LOCAL, sidecar, "GET /readyz").contains("--agent-user"));
+        // It still forwards the calls of clients that have users of their own.
+        expect(200, Who.LOCAL, proxy, "GET /readyz");
+    }
+
+    @Test
+    void runWithItsOwnAgentStartsOnlyAPermittedService() throws Exception {
+        startVoter();
+        setUpUsers();
+        try (RunningCommand refused = runAsPayments("orders");
+                RunningCommand permitted = runAsPayments("payments")) {
+            assertEquals(1, refused.exitCode(), refused::err);
+            assertTrue(refused.err().contains("grant-service orders"), refused::err);
+            assertFalse(Files.exists(directory.resolve("orders")));
+            assertEquals(0, permitted.exitCode(), permitted::err);
+            assertTrue(Files.exists(directory.resolve("payments")));
+        }
+    }
+
+    private RunningCommand runAsPayments(String service) throws IOException {
+        String line = "run --join=127.0.0.1:" + voter
+                + " --agent-user=payments --agent-password-file=passwords/payments.password --drain-delay=0s"
+                + " --service-port=1 --service=" + service + " -- touch " + service;
+        return new RunningCommand(directory, List.of(line.split(" ")));
     }
 
     @Test

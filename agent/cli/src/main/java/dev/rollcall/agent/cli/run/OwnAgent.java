@@ -107,7 +107,12 @@ public final class OwnAgent implements Registration {
                     ms += POLL_MS) {
                 Thread.sleep(POLL_MS);
             }
-            if (process.isAlive()) {
+            String refusal = socket == null || listening.isDone()
+                    ? null
+                    : FirstRegistration.awaitRefusal(socket, () -> process.isAlive() && stop.getCount() > 0);
+            if (refusal != null) {
+                listening.completeExceptionally(new IllegalStateException("the command was not started: " + refusal));
+            } else if (process.isAlive()) {
                 listening.complete(null);
                 backoff.reset();
             }

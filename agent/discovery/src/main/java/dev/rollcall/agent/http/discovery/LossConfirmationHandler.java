@@ -32,7 +32,7 @@ final class LossConfirmationHandler {
         Permit permit = Permit.of(context);
         permit.require(List.of(service))
                 .compose(owner -> permit.write(backend -> table.confirmLosses(
-                        service, permit.user(), new EtcdKeyValue(new EtcdClient(context.vertx(), backend)))))
+                        service, permit.userOrAgent(), new EtcdKeyValue(new EtcdClient(context.vertx(), backend)))))
                 .onSuccess(removed -> {
                     LOG.info(
                             "{}: the loss of instances was confirmed by a request, {} suspects removed",
