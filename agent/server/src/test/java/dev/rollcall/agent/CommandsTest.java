@@ -213,6 +213,15 @@ class CommandsTest {
     }
 
     @Test
+    void listsTheInstancesOfAllServicesWithoutAName() {
+        responses.put("GET /v1/instances", """
+                {"instances":[{"service":"orders","id":"o-1","address":"h","port":80,"status":"passing","weight":1}]}
+                """);
+        assertEquals(0, query("instances"));
+        assertTrue(stdout().contains("orders   o-1"), stdout());
+    }
+
+    @Test
     void printsFailedChecks() {
         responses.put("GET /v1/services/orders?all=true", """
                 {"service":"orders","index":4,"instances":[
@@ -452,7 +461,7 @@ class CommandsTest {
                 "ls|unknown command 'ls', see rollcall --help",
                 "snapshot restor|Unmatched argument at index 1: 'restor': did you mean restore?",
                 "drain --wiat|Unknown option: '--wiat': did you mean --wait?",
-                "instances|Missing required parameter: 'SERVICE', see rollcall instances --help",
+                "consumers|Missing required parameter: 'SERVICE', see rollcall consumers --help",
                 "kv|Missing required subcommand, see rollcall kv --help",
                 "kv put k v --lease xyz|--lease: 'xyz' is not a lease id in hexadecimal, see rollcall kv put --help",
                 "kv get k --endpoints 127.0.0.1:1 --limit -1|--limit must not be negative, see rollcall kv get --help",

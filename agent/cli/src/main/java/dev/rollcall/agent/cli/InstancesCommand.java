@@ -21,8 +21,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "instances",
         description = {
-            "Lists the instances of a service, or of all services that match a filter, in any status. Exit code 1 if"
-                    + " there are none.",
+            "Lists the instances of a service, or of all services, in any status. Exit code 1 if" + " there are none.",
             "Overrides and checks that do not pass follow the table. rollcall checks shows the whole output."
         },
         footer = {
@@ -31,7 +30,7 @@ import picocli.CommandLine.Parameters;
             "         rollcall instances --filter 'zone == \"eu-1\" and meta.version != \"7\"'"
         })
 final class InstancesCommand extends RemoteCommand {
-    @Parameters(arity = "0..1", paramLabel = "SERVICE", description = "name of the service; optional with --filter")
+    @Parameters(arity = "0..1", paramLabel = "SERVICE", description = "name of the service (default: all services)")
     private String service = "";
 
     @Mixin
@@ -47,9 +46,6 @@ final class InstancesCommand extends RemoteCommand {
 
     @Override
     public Integer call() {
-        if (service.isEmpty() && !filter.isGiven()) {
-            throw usage("Missing required parameter: 'SERVICE'");
-        }
         if (watch) {
             new LiveView(out(), err(), json()).follow(this::frame);
             return 0;
