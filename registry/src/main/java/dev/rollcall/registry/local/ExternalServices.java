@@ -8,6 +8,7 @@ import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Compare;
@@ -20,6 +21,8 @@ import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -75,23 +78,50 @@ public final class ExternalServices {
 
     /** Returns the valid definitions that match, up to {@link ExternalService#MAX}. */
     public Future<List<Entry>> list(Predicate<ExternalService> wanted) {
+        return list("", wanted);
+    }
+
+    /** Returns the definitions with an id, in all services. */
+    public Future<List<Entry>> withId(String id) {
+        return list("/" + id, one -> true);
+    }
+
+    private Future<List<Entry>> list(String keySuffix, Predicate<ExternalService> wanted) {
         List<Entry> found = new ArrayList<>();
-        return loop.call(() -> loop.withTimeout(
-                        CALL_TIMEOUT_MS,
-                        store.scan(
-                                ExternalService.PREFIX,
-                                false,
-                                page -> page.stream()
-                                        .map(ExternalServices::decodeOrNull)
-                                        .filter(one ->
-                                                one != null && found.size() < ExternalService.MAX && wanted.test(one))
-                                        .forEach(one -> found.add(new Entry(
-                                                one.service(),
-                                                one.id(),
-                                                String.valueOf(one.definition().address()),
-                                                one.definition().port(),
-                                                one.node())))))
-                .map(found));
+        return scan(keySuffix, one -> {
+                    if (found.size() < ExternalService.MAX && wanted.test(one)) {
+                        ServiceDefinition definition = one.definition();
+                        found.add(new Entry(
+                                one.service(),
+                                one.id(),
+                                String.valueOf(definition.address()),
+                                definition.port(),
+                                one.node()));
+                    }
+                })
+                .map(found);
+    }
+
+    /** Returns one of the definitions of a node. */
+    public Future<Optional<ExternalService>> anyOfNode(String node) {
+        List<ExternalService> found = new ArrayList<>();
+        return scan("", one -> {
+                    if (found.isEmpty() && one.node().equals(node)) {
+                        found.add(one);
+                    }
+                })
+                .map(scanned -> found.stream().findFirst());
+    }
+
+    private Future<KeyValue.Scan> scan(String keySuffix, Consumer<ExternalService> valid) {
+        return loop.call(() -> loop.withTimeout(CALL_TIMEOUT_MS, store.scan(ExternalService.PREFIX, false, page -> {
+            for (Pair pair : page) {
+                ExternalService one = pair.key().endsWith(keySuffix) ? decodeOrNull(pair) : null;
+                if (one != null) {
+                    valid.accept(one);
+                }
+            }
+        })));
     }
 
     private static @Nullable ExternalService decodeOrNull(@Nullable Pair pair) {

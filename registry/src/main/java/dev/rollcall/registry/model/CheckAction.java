@@ -302,6 +302,12 @@ public sealed interface CheckAction {
         public String target() {
             return "ttl " + (ttl.toMillisPart() == 0 ? ttl.toSeconds() + "s" : ttl.toMillis() + "ms");
         }
+
+        /** The longest TTL stands for a status that stays until it is set again. */
+        @Override
+        public String publicTarget() {
+            return ttl.equals(MAX_TTL) ? "fixed status" : target();
+        }
     }
 
     /**

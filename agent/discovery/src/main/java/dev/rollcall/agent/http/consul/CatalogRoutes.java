@@ -348,18 +348,22 @@ final class CatalogRoutes {
 
     private SortedMap<String, Node> withThisAgent(SortedMap<String, Node> nodes) {
         nodes.putIfAbsent(
-                agent.name(), new Node(agent.name(), agent.address().get(), agent.datacenter(), 1, new JsonObject()));
+                agent.name(),
+                new Node(agent.name(), agent.address().get(), agent.datacenter(), 1, new JsonObject(), false));
         return nodes;
     }
 
     private static Node merged(Node node, Node other) {
-        return other.index() > node.index()
+        boolean newer = other.index() > node.index();
+        boolean becomesAgent = node.external() && !other.external();
+        return newer || becomesAgent
                 ? new Node(
                         node.name(),
-                        node.address(),
+                        becomesAgent ? other.address() : node.address(),
                         node.datacenter(),
-                        other.index(),
-                        other.meta().isEmpty() ? node.meta() : other.meta())
+                        Math.max(node.index(), other.index()),
+                        other.meta().isEmpty() ? node.meta() : other.meta(),
+                        node.external() && other.external())
                 : node;
     }
 

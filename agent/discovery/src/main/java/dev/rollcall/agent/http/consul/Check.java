@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.consul;
 
+import dev.rollcall.registry.local.ExternalService;
 import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.json.JsonArray;
@@ -38,7 +39,7 @@ record Check(ServiceEntry entry, String id, String name, String status, String n
                     check.name().isEmpty() ? defaultName(entry.name()) : check.name(),
                     checkStatus,
                     note(status),
-                    checkStatus.equals(PASSING) || status == Status.DRAINING ? "" : reason,
+                    checkStatus.equals(PASSING) || status == Status.DRAINING ? "" : output(reason),
                     check.type().equals("command") ? "script" : check.type()));
         }
         if (status == Status.DRAINING) {
@@ -59,6 +60,12 @@ record Check(ServiceEntry entry, String id, String name, String status, String n
             checks.add(new Check(entry, id, defaultName(entry.name()), own, note(status), reason, ""));
         }
         return checks;
+    }
+
+    /** A client that has set the output of an external check reads the same text. */
+    private static String output(String reason) {
+        String prefix = ExternalService.FIXED_STATUS.publicTarget() + ": ";
+        return reason.startsWith(prefix) ? reason.substring(prefix.length()) : reason;
     }
 
     static String defaultName(String service) {

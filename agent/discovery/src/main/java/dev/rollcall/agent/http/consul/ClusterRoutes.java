@@ -81,7 +81,7 @@ final class ClusterRoutes {
                         }
                     }
                     for (Node node : nodes) {
-                        if (!onlyServers && listed.add(node.name())) {
+                        if (!onlyServers && !node.external() && listed.add(node.name())) {
                             all.add(member(node.name(), node.address(), "node"));
                         }
                     }

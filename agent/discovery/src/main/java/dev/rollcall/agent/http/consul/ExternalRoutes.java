@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -61,24 +62,28 @@ final class ExternalRoutes {
             List<CheckDefinition> added = new ArrayList<>(given.checks());
             checks.forEach(check -> added.add(check(check, id)));
             Permit permit = Permit.of(context);
-            define(context, given.name(), String.valueOf(given.id()), earlier -> {
-                ExternalService kept = keepNode ? earlier : null;
-                String host = kept == null ? address : kept.nodeAddress();
-                JsonObject attributes = new JsonObject(given.consul());
-                JsonObject meta = kept == null
-                        ? nodeMeta
-                        : Attributes.parse(kept.definition().consul()).nodeMeta();
-                if (!meta.isEmpty()) {
-                    attributes.put(Attributes.NODE_META, meta);
-                }
-                ServiceDefinition definition =
-                        given.withConsul(attributes.encode()).withChecks(merged(earlier, added));
-                return new ExternalService(
-                        given.address() == null && !host.isEmpty() ? definition.withAddress(host) : definition,
-                        node,
-                        host,
-                        permit.userOrAgent());
-            });
+            Future<Optional<ExternalService>> sibling =
+                    keepNode ? external.anyOfNode(node) : Future.succeededFuture(Optional.empty());
+            respond(
+                    context,
+                    sibling.compose(known -> define(permit, given.name(), String.valueOf(given.id()), earlier -> {
+                        ExternalService kept = keepNode && earlier != null ? earlier : known.orElse(null);
+                        String host = kept == null ? address : kept.nodeAddress();
+                        JsonObject attributes = new JsonObject(given.consul());
+                        JsonObject meta = kept == null
+                                ? nodeMeta
+                                : Attributes.parse(kept.definition().consul()).nodeMeta();
+                        if (!meta.isEmpty()) {
+                            attributes.put(Attributes.NODE_META, meta);
+                        }
+                        ServiceDefinition definition =
+                                given.withConsul(attributes.encode()).withChecks(merged(earlier, added));
+                        return new ExternalService(
+                                given.address() == null && !host.isEmpty() ? definition.withAddress(host) : definition,
+                                node,
+                                host,
+                                permit.userOrAgent());
+                    })));
         } else {
             updateChecks(context, node, checks);
         }
@@ -188,16 +193,25 @@ final class ExternalRoutes {
                 permit.writer(entry.service()));
     }
 
-    private void define(
-            RoutingContext context,
-            String service,
-            String id,
-            Function<@Nullable ExternalService, ExternalService> define) {
-        Permit permit = Permit.of(context);
-        respond(
-                context,
-                permit.require(List.of(service))
-                        .compose(owner -> external.register(service, id, define, permit.writer(service))));
+    /** An id is unique on its node, so it leaves the service that has had it. */
+    private Future<Void> define(
+            Permit permit, String service, String id, Function<@Nullable ExternalService, ExternalService> define) {
+        return permit.require(List.of(service))
+                .compose(owner -> external.withId(id))
+                .compose(found -> {
+                    List<String> replaced = found.stream()
+                            .map(ExternalServices.Entry::service)
+                            .filter(other -> !other.equals(service))
+                            .toList();
+                    Future<Void> all = permit.require(replaced)
+                            .compose(owner -> external.register(service, id, define, permit.writer(service)))
+                            .mapEmpty();
+                    for (String other : replaced) {
+                        all = all.compose(
+                                previous -> external.deregister(other, id, permit.userOrAgent(), permit.writer(other)));
+                    }
+                    return all;
+                });
     }
 
     /** Removes a check, a service, or all services of a node. As in Consul, what does not exist is no error. */

@@ -10,8 +10,9 @@ import java.util.UUID;
  * @param name name of the agent
  * @param index index of the last change
  * @param meta only the node of an external service has any
+ * @param external whether it has only external services, and so is no agent
  */
-record Node(String name, String address, String datacenter, long index, JsonObject meta) {
+record Node(String name, String address, String datacenter, long index, JsonObject meta, boolean external) {
     /** Returns an id that depends only on the name. */
     static String id(String name) {
         return UUID.nameUUIDFromBytes(("rollcall node " + name).getBytes(StandardCharsets.UTF_8))

@@ -26,7 +26,8 @@ record ServiceEntry(Instance instance, Attributes attributes, Node node, long in
                         agentAddress.isEmpty() ? instance.address() : agentAddress,
                         datacenter,
                         index,
-                        attributes.nodeMeta()),
+                        attributes.nodeMeta(),
+                        instance.details().external()),
                 index);
     }
 
