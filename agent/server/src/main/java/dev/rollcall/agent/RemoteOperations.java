@@ -85,7 +85,6 @@ final class RemoteOperations {
                 new InstanceRequests(loop, reader, registry.services(), table),
                 external,
                 config.identity().agentId(),
-                config.discovery().drainDelay(),
                 gate);
         this.agentRoutes = new AgentListRoutes(
                 new AgentList(reader, loop::currentTimeMillis, maxBytes),

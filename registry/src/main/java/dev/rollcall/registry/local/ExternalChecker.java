@@ -233,5 +233,10 @@ public final class ExternalChecker {
         public Future<Void> save(Registration registration) {
             return Future.succeededFuture();
         }
+
+        @Override
+        public long drainDelayMs() {
+            return agent.owner().drainDelayMs();
+        }
     }
 }

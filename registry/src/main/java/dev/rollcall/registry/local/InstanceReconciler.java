@@ -84,6 +84,8 @@ final class InstanceReconciler implements SharedLease.Holder {
 
         List<CheckView> checks();
 
+        long drainDelayMs();
+
         /** Applies a request of another agent, and completes when it is saved. */
         Future<Void> apply(InstanceRequest request);
 
@@ -347,7 +349,8 @@ final class InstanceReconciler implements SharedLease.Holder {
     }
 
     private Future<Void> accept(InstanceRequest request, Pair record) {
-        String accepted = asStored(request.accept(desired.checks()).addTo(record.value()));
+        String accepted = asStored(
+                request.accept(desired.checks(), desired.drainDelayMs()).addTo(record.value()));
         return txn(List.of(new Put(record.key(), accepted, record.lease())))
                 .recover(cause -> writeFailed(null, 0, cause).mapEmpty())
                 .map(result -> {

@@ -19,12 +19,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param publicKey asks for the state of the checks, see {@link SealedText}; empty for none
  * @param reply null until the owner has accepted the request; then the state of the checks, or empty
+ * @param drainDelayMs that of the owner, once it has accepted the request
  */
 record InstanceRequest(
         String id,
         OverrideChange change,
         String publicKey,
-        @Nullable String reply) {
+        @Nullable String reply,
+        long drainDelayMs) {
     private static final String FIELD = "request";
 
     /** Of all targets and outputs, so that a record with a reply stays below its limit. */
@@ -43,7 +45,8 @@ record InstanceRequest(
                     Objects.requireNonNull(json.getString("id")),
                     OverrideChange.decode(json),
                     Objects.requireNonNull(json.getString("publicKey")),
-                    json.getString("reply"));
+                    json.getString("reply"),
+                    json.getLong("drainDelayMs", 0L));
         } catch (DecodeException | ClassCastException | NullPointerException | InvalidServiceException malformed) {
             // JsonObject reports nulls and values of the wrong type with these exceptions.
             return null;
@@ -54,7 +57,7 @@ record InstanceRequest(
     String addTo(String record) {
         JsonObject json = change.encode().put("id", id).put("publicKey", publicKey);
         if (reply != null) {
-            json.put("reply", reply);
+            json.put("reply", reply).put("drainDelayMs", drainDelayMs);
         }
         return new JsonObject(record).put(FIELD, json).encode();
     }
@@ -65,11 +68,11 @@ record InstanceRequest(
         return json.encode();
     }
 
-    /** Returns this request with the reply of an owner that has these checks. */
-    InstanceRequest accept(List<CheckView> checks) {
+    /** Returns this request with the reply of an owner that has these checks and this drain delay. */
+    InstanceRequest accept(List<CheckView> checks, long delayMs) {
         String sealed =
                 publicKey.isEmpty() ? "" : SealedText.seal(toJson(checks).encode(), publicKey);
-        return new InstanceRequest(id, change, publicKey, sealed);
+        return new InstanceRequest(id, change, publicKey, sealed, delayMs);
     }
 
     /** Returns the state of checks. Each gets an equal share of the limit. */

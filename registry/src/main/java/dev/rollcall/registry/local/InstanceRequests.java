@@ -43,6 +43,9 @@ public final class InstanceRequests {
     /** After this time, a request that its owner has not accepted gives way to another one. */
     private static final long BUSY_MS = 3_000;
 
+    /** Any client of the store can write a reply. */
+    private static final long MAX_DRAIN_DELAY_MS = TimeUnit.HOURS.toMillis(1);
+
     private final EventLoopExecutor loop;
     private final KeyValue store;
     private final LocalServices local;
@@ -60,12 +63,40 @@ public final class InstanceRequests {
 
     /** Changes the override of an instance. Returns the instance when its owner has saved and applied the change. */
     public Future<Instance> override(String service, String id, OverrideChange change, StoreWriter writer) {
-        return local.find(service, id)
-                .compose(own -> isOwned(own)
-                        ? local.override(service, id, change).compose(saved -> awaitOwn(service, id))
-                        : send(service, id, new InstanceRequest(newId(), change, "", null), writer)
-                                .compose(applied -> shown(service, applied.modRevision())
-                                        .map(InstanceRecord.decode(applied.key(), applied.value()))));
+        return apply(service, id, change, writer).map(Applied::instance);
+    }
+
+    /** Like {@link #override}, and then waits for the drain delay of the owner. */
+    public Future<Instance> overrideAndWait(String service, String id, OverrideChange change, StoreWriter writer) {
+        return apply(service, id, change, writer)
+                .compose(applied -> loop.call(() -> {
+                    Promise<Instance> passed = Promise.promise();
+                    loop.after(Math.max(1, applied.drainDelayMs()), () -> passed.complete(applied.instance()));
+                    return passed.future();
+                }));
+    }
+
+    private record Applied(Instance instance, long drainDelayMs) {}
+
+    /** @param record with the reply, or after the change */
+    private record Reply(Pair record, long drainDelayMs) {}
+
+    private Future<Applied> apply(String service, String id, OverrideChange change, StoreWriter writer) {
+        return local.find(service, id).compose(own -> {
+            if (isOwned(own)) {
+                return local.override(service, id, change)
+                        .compose(saved -> awaitOwn(service, id))
+                        .map(instance ->
+                                new Applied(instance, local.shared().owner().drainDelayMs()));
+            }
+            return send(service, id, new InstanceRequest(newId(), change, "", null, 0), writer)
+                    .compose(reply -> {
+                        Pair record = reply.record();
+                        return shown(service, record.modRevision())
+                                .map(new Applied(
+                                        InstanceRecord.decode(record.key(), record.value()), reply.drainDelayMs()));
+                    });
+        });
     }
 
     private static boolean isOwned(Optional<LocalService> own) {
@@ -99,9 +130,9 @@ public final class InstanceRequests {
             return send(
                             service,
                             id,
-                            new InstanceRequest(newId(), OverrideChange.NONE, receiver.publicKey(), null),
+                            new InstanceRequest(newId(), OverrideChange.NONE, receiver.publicKey(), null, 0),
                             writer)
-                    .map(accepted -> open(receiver, accepted));
+                    .map(reply -> open(receiver, reply.record()));
         });
     }
 
@@ -125,7 +156,7 @@ public final class InstanceRequests {
                 Kind.UNKNOWN, "there is no instance " + name + ": 'rollcall instances' lists the ids");
     }
 
-    private Future<Pair> send(String service, String id, InstanceRequest request, StoreWriter writer) {
+    private Future<Reply> send(String service, String id, InstanceRequest request, StoreWriter writer) {
         return loop.call(() -> {
             if (open >= MAX_OPEN) {
                 throw new RequestFailedException(
@@ -141,9 +172,9 @@ public final class InstanceRequests {
         });
     }
 
-    /** One request, from its first write to its result: the record with the reply, or after the change. */
+    /** One request, from its first write to its result. */
     private final class Exchange {
-        private final Promise<Pair> result = Promise.promise();
+        private final Promise<Reply> result = Promise.promise();
         private final long startNanos = loop.nanoTime();
         private final String name;
         private final String key;
@@ -153,6 +184,7 @@ public final class InstanceRequests {
         private @Nullable KeyMirror<Change> mirror;
         private long timer = -1;
         private boolean accepted;
+        private long drainDelayMs;
 
         Exchange(String service, String id, InstanceRequest request, StoreWriter writer) {
             this.name = service + "/" + id;
@@ -234,11 +266,12 @@ public final class InstanceRequests {
             InstanceRequest found = InstanceRequest.in(record.value());
             if (found != null && found.id().equals(request.id())) {
                 accepted = found.reply() != null;
+                drainDelayMs = Math.min(found.drainDelayMs(), MAX_DRAIN_DELAY_MS);
                 if (accepted && !request.publicKey().isEmpty()) {
-                    result.tryComplete(record);
+                    result.tryComplete(new Reply(record, drainDelayMs));
                 }
             } else if (accepted) {
-                result.tryComplete(record);
+                result.tryComplete(new Reply(record, drainDelayMs));
             } else if (found != null) {
                 stopWaiting();
                 offer();

@@ -326,6 +326,11 @@ public final class LocalServices {
             loop.run(() -> saveOrWarn(false).onComplete(saved));
             return saved.future();
         }
+
+        @Override
+        public long drainDelayMs() {
+            return drainDelayMs;
+        }
     }
 
     /**

@@ -95,6 +95,8 @@ final class Registration implements InstanceReconciler.Desired {
 
         /** The status of a TTL check or the override has changed. Completes when that is saved, or cannot be. */
         Future<Void> save(Registration registration);
+
+        long drainDelayMs();
     }
 
     /**
@@ -530,6 +532,11 @@ final class Registration implements InstanceReconciler.Desired {
     @Override
     public List<CheckView> checks() {
         return checks.views();
+    }
+
+    @Override
+    public long drainDelayMs() {
+        return owner.drainDelayMs();
     }
 
     @Override

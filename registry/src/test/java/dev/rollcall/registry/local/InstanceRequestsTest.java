@@ -126,6 +126,20 @@ class InstanceRequestsTest {
     }
 
     @Test
+    void everyAgentWaitsForTheDrainDelayOfTheOwner() throws IOException {
+        Agent other = cluster.start("other");
+        cluster.drainDelay = ofSeconds(20);
+        Agent owner = cluster.start("owner", WEB);
+        OverrideChange drain = new OverrideChange(set(Part.DRAIN, null), Set.of(), "", "");
+
+        for (Agent asked : List.of(other, owner)) {
+            Instant start = cluster.now();
+            asked.get(agent -> agent.requests.overrideAndWait("web", "w1", drain, cluster.writer));
+            assertEquals(20, Duration.between(start, cluster.now()).toSeconds());
+        }
+    }
+
+    @Test
     void overrideEndsWithTheInstance() throws IOException {
         Agent owner = cluster.start("owner");
         owner.get(agent -> agent.services.register(WEB, false));

@@ -49,6 +49,9 @@ final class ManualCluster implements AutoCloseable {
     /** What each probe finds. */
     CheckResult probeResult = new CheckResult(Outcome.PASS, "connected");
 
+    /** Of the agents that start from now on. */
+    Duration drainDelay = Duration.ZERO;
+
     ManualCluster(Path directory) {
         this.directory = directory;
     }
@@ -91,7 +94,7 @@ final class ManualCluster implements AutoCloseable {
                     simulated,
                     new AgentIdentity(name, nowMs),
                     table,
-                    new LocalServicesOptions(configured, Duration.ZERO, files.resolve("services.json"), false));
+                    new LocalServicesOptions(configured, drainDelay, files.resolve("services.json"), false));
             requests = new InstanceRequests(loop, store, services, table);
             external = new ExternalServices(loop, store, table);
             checker = new ExternalChecker(services, external);

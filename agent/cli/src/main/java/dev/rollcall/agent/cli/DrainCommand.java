@@ -42,7 +42,7 @@ final class DrainCommand extends RemoteCommand {
     @Option(
             names = "--wait",
             description =
-                    "waits for the drain delay of the agent in --endpoints, until clients have stopped using the services")
+                    "waits for the drain delay of the instances' agent, until clients have stopped using the services")
     private boolean wait;
 
     @Option(names = "--undo", description = "ends draining")

@@ -59,18 +59,12 @@ public final class InstanceRoutes {
     private final InstanceRequests requests;
     private final ExternalServices external;
     private final String agent;
-    private final Duration drainDelay;
     private final Gate gate;
     private final BodyReader bodies =
             new BodyReader(new BodyMemory(Runtime.getRuntime().maxMemory() / 64), MAX_BODY_BYTES);
 
-    /**
-     * @param agent name of this agent
-     * @param drainDelay how long a request with {@code wait} waits after the change
-     */
-    public InstanceRoutes(
-            InstanceRequests requests, ExternalServices external, String agent, Duration drainDelay, Gate gate) {
-        this.drainDelay = drainDelay;
+    /** @param agent name of this agent */
+    public InstanceRoutes(InstanceRequests requests, ExternalServices external, String agent, Gate gate) {
         this.requests = requests;
         this.external = external;
         this.agent = agent;
@@ -171,10 +165,11 @@ public final class InstanceRoutes {
         Permit permit = Permit.of(context);
         OverrideChange change = new OverrideChange(set, ended, reason, permit.userOrAgent());
         boolean wait = Parameters.exactFlag(context, "wait");
-        return forInstance(context, (service, id) -> requests.override(service, id, change, permit.writer(service)))
-                .compose(changed -> wait && !drainDelay.isZero()
-                        ? context.vertx().timer(drainDelay.toMillis()).map(changed)
-                        : Future.succeededFuture(changed))
+        return forInstance(
+                        context,
+                        (service, id) -> wait
+                                ? requests.overrideAndWait(service, id, change, permit.writer(service))
+                                : requests.override(service, id, change, permit.writer(service)))
                 .map(InstanceRecord::encode);
     }
 
