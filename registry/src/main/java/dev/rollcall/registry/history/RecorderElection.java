@@ -53,8 +53,9 @@ final class RecorderElection {
 
     /** Bounds of the random time before this agent tries to become the recorder. */
     record Delay(long minMs, long maxMs) {
-        long next(RandomGenerator random) {
-            return random.nextLong(minMs, maxMs + 1);
+        /** @param spreadMs 0 at a member. Without it, a slow store gets three writes from each agent before they learn who has won */
+        long next(RandomGenerator random, long spreadMs) {
+            return random.nextLong(minMs + spreadMs, maxMs + 2 * spreadMs + 1);
         }
     }
 
@@ -133,7 +134,7 @@ final class RecorderElection {
         }
         loop.cancel(candidacyTimer);
         if (pair == null) {
-            candidacyTimer = loop.after(delay.next(loop.random()), this::tryToWrite);
+            candidacyTimer = loop.after(delay.next(loop.random(), store.spreadMs()), this::tryToWrite);
         }
     }
 

@@ -15,11 +15,13 @@ import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.port.KeyValue.Delete;
 import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Put;
 import io.vertx.core.Vertx;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -125,6 +127,24 @@ class HistoryTest {
         Records.put(store, "orders", "o2");
         awaitEvents("orders", "registered", "registered");
         assertTrue(second.isRecorder());
+    }
+
+    @Test
+    void clientAgentOfACrowdedStoreLeavesTheElectionToASlowMember() {
+        KeyValue crowded = (KeyValue) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {KeyValue.class},
+                (proxy, method, arguments) ->
+                        method.getName().equals("spreadMs") ? (Object) 3_600_000L : method.invoke(store, arguments));
+        Records.put(store, "orders", "o1");
+        History client = new History(
+                new EventLoopExecutor(vertx), crowded, "c", new Delay(0, 1), new Limits(100, CHECK_MS), () -> 0);
+        client.start();
+        History member = new History(
+                new EventLoopExecutor(vertx), store, "m", new Delay(300, 300), new Limits(100, CHECK_MS), () -> 0);
+        member.start();
+        Await.until("one is elected", () -> client.isRecorder() || member.isRecorder());
+        assertTrue(member.isRecorder());
     }
 
     /** The first agent was paused while its lease expired, and does not know yet that it was replaced. */
