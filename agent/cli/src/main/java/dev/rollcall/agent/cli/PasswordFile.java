@@ -1,5 +1,6 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.agent.store.TokenFormats;
 import dev.rollcall.net.text.TextFile;
 import java.io.IOException;
 import java.io.InputStream;
@@ -30,7 +31,7 @@ final class PasswordFile {
             if (password.isEmpty()) {
                 throw new CommandException(file + " has no password in its first line: write one there");
             }
-            return password;
+            return TokenFormats.idOf(password.strip()) == null ? password : password.strip();
         } catch (NoSuchFileException e) {
             throw new CommandException(file + " does not exist");
         } catch (IOException e) {

@@ -448,6 +448,17 @@ class OwnershipIT {
     }
 
     @Test
+    void spacesAroundATokenInAPasswordFileAreIgnored() throws Exception {
+        startVoter();
+        setUpUsers();
+        Path file = directory.resolve("passwords/payments.password");
+        Files.writeString(file, token("payments").token() + " \r\n");
+        callers.ok(
+                voter, "kv", "put", "rollcall/critical/payments/x", "1", "--user=payments", "--password-file=" + file);
+        startSidecar();
+    }
+
+    @Test
     void agentThatNeedsAUserForItsServiceIsNotReady() {
         startVoter();
         String join = "--join=127.0.0.1:" + voter;

@@ -5,6 +5,7 @@ import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.WatchedFile;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.member.api.MemberConfig;
+import dev.rollcall.agent.store.TokenFormats;
 import dev.rollcall.net.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -114,7 +115,9 @@ final class AuthFlags {
         return new AgentConfig.Credentials(name.value(), () -> firstLine(text.value()), text.toString());
     }
 
+    /** A password may begin or end with spaces, but a token does not. */
     private static String firstLine(String text) {
-        return text.lines().findFirst().orElse("");
+        String line = text.lines().findFirst().orElse("");
+        return TokenFormats.idOf(line.strip()) == null ? line : line.strip();
     }
 }
