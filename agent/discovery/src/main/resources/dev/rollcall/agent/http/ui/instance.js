@@ -86,7 +86,7 @@ export function instanceCard(card, actions) {
       fact('Weight', String(instance.weight)),
       !instance.external && fact('Lease', `${instance.ttl} s `, open && lease && h('code', {}, lease),
         open && needsLogin && !lease && h('button', { class: 'link', onclick: login }, 'log in to see its ID')),
-      users?.registration && fact('Registered by', users.registration),
+      users?.registration && fact('Last defined by', users.registration),
       draining && !override?.drain && users?.drain && fact('Drained by', users.drain),
       !instance.external && fact('Agent', instance.agent.id || '–', local && h('small', {}, ' this agent')),
       instance.tags.length > 0 && fact('Tags', h('span', { class: 'tags' }, instance.tags.map(tag => h('span', {}, tag))))),
