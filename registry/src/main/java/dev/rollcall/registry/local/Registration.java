@@ -371,6 +371,11 @@ final class Registration implements InstanceReconciler.Desired {
 
     /** Sets and ends parts of the override. The end of the maintenance mode also ends a requested drain. */
     void override(OverrideChange change) {
+        // A record between the two ends of a drain would clear the reason.
+        reconciler.batch(() -> applyOverride(change));
+    }
+
+    private void applyOverride(OverrideChange change) {
         String user = change.user();
         InstanceOverride changed = override.change(change.set(), change.ended());
         boolean undrain = change.ended().contains(Part.DRAIN) && drainRequested;

@@ -126,6 +126,15 @@ class InstanceRequestsTest {
     }
 
     @Test
+    void ownerKeepsTheReasonForEndingBothKindsOfDrain() throws IOException {
+        Agent owner = cluster.start("owner", WEB);
+        owner.get(override(set(Part.DRAIN, null)));
+        owner.get(agent -> agent.services.drain("web"));
+        owner.get(override(InstanceOverride.NONE, Part.DRAIN));
+        assertEquals("done", web().details().reason());
+    }
+
+    @Test
     void everyAgentWaitsForTheDrainDelayOfTheOwner() throws IOException {
         Agent other = cluster.start("other");
         cluster.drainDelay = ofSeconds(20);
