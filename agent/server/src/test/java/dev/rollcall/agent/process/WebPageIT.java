@@ -177,7 +177,12 @@ class WebPageIT {
             browser.click("//button[.='End override']");
             browser.type("//input[@name='reason']", "tried & done");
             submit(browser, "End override");
-            awaitText(browser, "tried & done");
+            for (String part : List.of("article.instance", ".timeline")) {
+                String text = "return [...document.querySelectorAll('" + part + "')].map(e => e.innerText).join()";
+                Await.until(
+                        part + " shows the reason",
+                        () -> String.valueOf(browser.run(text)).contains("tried & done"));
+            }
             Await.until("the override has ended", () -> !browser.text().contains("weight 250"));
 
             browser.open(page + "/ui/#/keys");

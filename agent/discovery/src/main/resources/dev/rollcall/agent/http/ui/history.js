@@ -40,6 +40,8 @@ export function timeline(path, { service } = {}) {
   let events = [];
   let next;
   let timer;
+  /** Whether a change has arrived since the timer was started. */
+  let changedAgain = false;
   let text = '';
 
   function draw() {
@@ -75,16 +77,22 @@ export function timeline(path, { service } = {}) {
     }
   }
 
+  /** Loads the latest events, once the last change is recorded. */
+  function refresh() {
+    changedAgain = timer !== undefined;
+    timer ??= setTimeout(() => {
+      timer = undefined;
+      load();
+      if (changedAgain) {
+        refresh();
+      }
+    }, RECORDED_MS);
+  }
+
   load();
   return {
     element: h('div', {}, entries, rest),
-    /** Loads the latest events, once the last change is recorded. */
-    refresh() {
-      timer ??= setTimeout(() => {
-        timer = undefined;
-        load();
-      }, RECORDED_MS);
-    },
+    refresh,
     filter(query) {
       text = query;
       draw();

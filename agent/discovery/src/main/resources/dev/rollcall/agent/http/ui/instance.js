@@ -67,7 +67,8 @@ export function instanceCard(card, actions) {
   const { override, reason, users } = instance;
   const draining = instance.status === 'draining' || override?.drain;
   const host = instance.address.includes(':') && instance.port ? `[${instance.address}]` : instance.address;
-  const explained = draining ? override?.drain : open && outputs?.checks.some(check => check.output);
+  // The reason of a passing instance is that of an operator, which no output of a check repeats.
+  const explained = draining ? override?.drain : instance.status !== 'passing' && open && outputs?.checks.some(check => check.output);
   return h('article', { class: `instance ${instance.status}`, 'aria-busy': String(busy) },
     h('header', {},
       pill(instance.status),
