@@ -10,6 +10,7 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +55,8 @@ final class FirstRegistration {
     /** Returns null while the agent starts, and no services if it does not show them. */
     private static @Nullable List<JsonObject> services(Path socket) {
         try (SocketChannel agent = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
+            // A blocking channel has no timeout.
+            CompletableFuture.delayedExecutor(STORE_NANOS, TimeUnit.NANOSECONDS).execute(() -> close(agent));
             agent.write(StandardCharsets.US_ASCII.encode("GET /v1/agent HTTP/1.0\r\nHost: localhost\r\n\r\n"));
             String[] response = new String(Channels.newInputStream(agent).readNBytes(MAX_BYTES), StandardCharsets.UTF_8)
                     .split("\r\n\r\n", 2);
@@ -68,6 +71,14 @@ final class FirstRegistration {
             return null;
         } catch (DecodeException e) {
             return List.of();
+        }
+    }
+
+    private static void close(SocketChannel agent) {
+        try {
+            agent.close();
+        } catch (IOException e) {
+            // Its read has failed too.
         }
     }
 }
