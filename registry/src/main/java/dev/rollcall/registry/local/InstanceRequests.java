@@ -278,7 +278,7 @@ public final class InstanceRequests {
             } else {
                 fail(
                         Kind.CONFLICT,
-                        "the agent " + agent + " has overwritten the request for " + name + "" + unchanged()
+                        "the agent " + agent + " has overwritten the request for " + name + unchanged()
                                 + ": upgrade that agent");
             }
         }

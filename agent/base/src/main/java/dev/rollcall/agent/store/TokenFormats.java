@@ -19,6 +19,12 @@ public final class TokenFormats {
         return LONG_LIVED + id + "_" + secret;
     }
 
+    /** Returns the password in the text of a file: its first line. A password may begin or end with spaces, but a token does not. */
+    public static String passwordIn(String text) {
+        String line = text.lines().findFirst().orElse("");
+        return idOf(line.strip()) == null ? line : line.strip();
+    }
+
     /** Returns the id of a long-lived token; null for any other text. */
     public static @Nullable String idOf(@Nullable String token) {
         int end = token == null || !token.startsWith(LONG_LIVED) ? -1 : token.indexOf('_', LONG_LIVED.length());

@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "instances",
         description = {
-            "Lists the instances of a service, or of all services, in any status. Exit code 1 if" + " there are none.",
+            "Lists the instances of a service, or of all services, in any status. Exit code 1 if there are none.",
             "Overrides and checks that do not pass follow the table. rollcall checks shows the whole output."
         },
         footer = {

@@ -24,14 +24,11 @@ final class PasswordFile {
 
     static String read(Path file) {
         try (InputStream in = Files.newInputStream(file)) {
-            String password = TextFile.decode(file, in.readNBytes(MAX_BYTES))
-                    .lines()
-                    .findFirst()
-                    .orElse("");
+            String password = TokenFormats.passwordIn(TextFile.decode(file, in.readNBytes(MAX_BYTES)));
             if (password.isEmpty()) {
                 throw new CommandException(file + " has no password in its first line: write one there");
             }
-            return TokenFormats.idOf(password.strip()) == null ? password : password.strip();
+            return password;
         } catch (NoSuchFileException e) {
             throw new CommandException(file + " does not exist");
         } catch (IOException e) {

@@ -105,19 +105,14 @@ final class AuthFlags {
         } catch (IOException e) {
             throw password.wrong(String.valueOf(e.getMessage()));
         }
-        if (firstLine(text.value()).isEmpty() || text.value().strip().contains("\n")) {
+        String first = TokenFormats.passwordIn(text.value());
+        if (first.isEmpty() || text.value().strip().contains("\n")) {
             warnings.add(text + " does not have exactly one line: only its first line is the password");
         }
-        if (!firstLine(text.value()).equals(firstLine(text.value()).strip())) {
+        if (!first.equals(first.strip())) {
             warnings.add(text + ": the spaces at the start or end of its first line are part of the password");
         }
         settings.files().add(text);
-        return new AgentConfig.Credentials(name.value(), () -> firstLine(text.value()), text.toString());
-    }
-
-    /** A password may begin or end with spaces, but a token does not. */
-    private static String firstLine(String text) {
-        String line = text.lines().findFirst().orElse("");
-        return TokenFormats.idOf(line.strip()) == null ? line : line.strip();
+        return new AgentConfig.Credentials(name.value(), () -> TokenFormats.passwordIn(text.value()), text.toString());
     }
 }
