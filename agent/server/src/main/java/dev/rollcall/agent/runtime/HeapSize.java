@@ -24,6 +24,7 @@ final class HeapSize {
 
     private static final int FREE_PERCENT_MAX = 75;
     private static final int FREE_PERCENT_MIN = 40;
+    private static final int CLIENT_FREE_PERCENT = 20;
 
     private final HotSpotDiagnosticMXBean vm;
     private final MemoryPoolMXBean old;
@@ -75,14 +76,27 @@ final class HeapSize {
         if (before - Runtime.getRuntime().freeMemory() > SHRINKABLE_BYTES) {
             return;
         }
-        setFree(0, 10);
-        System.gc();
-        System.gc(); // also frees what the first one made unreachable
+        collect();
         leaveSpace();
         log.debug(
                 "reduced the heap from {} to {} bytes",
                 before,
                 Runtime.getRuntime().totalMemory());
+    }
+
+    /**
+     * Like {@link #shrink}, for a client agent. Its heap grows again in small steps, because the young generation follows the old
+     * one, and all its pages get used.
+     */
+    void shrinkClient() {
+        collect();
+        setFree(CLIENT_FREE_PERCENT, CLIENT_FREE_PERCENT + 15);
+    }
+
+    private void collect() {
+        setFree(0, 10);
+        System.gc();
+        System.gc(); // also frees what the first one made unreachable
     }
 
     private void setFree(int percentMin, int percentMax) {

@@ -62,7 +62,7 @@ public final class IdleCheck {
                 // Not earlier, because the classes for it take memory.
                 vertx.executeBlocking(() -> {
                     heap.compareAndSet(null, HeapSize.ofThisProcess());
-                    Optional.ofNullable(heap.get()).ifPresent(HeapSize::shrink);
+                    Optional.ofNullable(heap.get()).ifPresent(HeapSize::shrinkClient);
                     return null;
                 });
             }
