@@ -8,7 +8,7 @@
   </parent>
   <artifactId>rollcall-agent-discovery</artifactId>
   <name>Rollcall :: agent :: discovery</name>
-  <description>Discovery over HTTP, Consul's API and DNS, filters and their index, and the web page.</description>
+  <description>Discovery over HTTP, Consul's API, DNS and xDS, filters and their index, and the web page.</description>
 
   <dependencies>
     <dependency>
@@ -107,6 +107,17 @@
 
   <build>
     <plugins>
+      <plugin>
+        <groupId>io.github.ascopes</groupId>
+        <artifactId>protobuf-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>generate</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>

@@ -325,7 +325,8 @@ public final class Agent {
                 created.discovery().guard(created.role().backend()),
                 config.limits().maxRequestBytes(),
                 config.listen().reflection(),
-                calls));
+                calls,
+                created.discovery()::addServices));
         Discovery discovery = created.discovery();
         discovery.start();
         reloader.start(discovery::reconfigure);

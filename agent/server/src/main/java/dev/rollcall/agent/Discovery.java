@@ -11,6 +11,8 @@ import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfiguredRole;
 import dev.rollcall.agent.dns.DnsServer;
+import dev.rollcall.agent.grpc.CallHandler;
+import dev.rollcall.agent.grpc.ServiceRegistry;
 import dev.rollcall.agent.http.MemberList;
 import dev.rollcall.agent.http.consul.AgentInfo;
 import dev.rollcall.agent.http.consul.ConsulRoutes;
@@ -23,6 +25,7 @@ import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.agent.net.HostResolver;
+import dev.rollcall.agent.xds.XdsService;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.history.History;
@@ -46,7 +49,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Service discovery of the agent: the registry on top of the backend, and its HTTP, Consul and DNS interfaces. */
+/** Service discovery of the agent: the registry on top of the backend, and its HTTP, Consul, DNS and xDS interfaces. */
 final class Discovery {
     private static final Logger log = LoggerFactory.getLogger(Discovery.class);
     private static final String SAVED_SERVICES = "services.json";
@@ -68,6 +71,11 @@ final class Discovery {
     private final RemoteOperations operations;
     private final KvRoutes consulKeys;
     private final List<Consumer<Router>> routes;
+    private final Vertx vertx;
+
+    /** Created by its first call, so that other agents load none of its classes. */
+    private volatile @Nullable XdsService xds;
+
     private volatile List<ServiceDefinition> configured;
 
     /** Address of this host as seen by other agents; a loopback address while it is unknown. */
@@ -86,6 +94,7 @@ final class Discovery {
         this.configured = config.discovery().services();
         this.protection = config.discovery().protection();
         this.dns = dns;
+        this.vertx = vertx;
         this.ownAddresses.addAll(ownAddresses);
         String agentId = config.identity().agentId();
         String datacenter = config.discovery().datacenter();
@@ -161,7 +170,8 @@ final class Discovery {
                         agentId,
                         config.identity().role().name().toLowerCase(Locale.ROOT),
                         role::upstream,
-                        role::holdsStore),
+                        role::holdsStore,
+                        detailed -> xds == null ? null : xds.describe(detailed)),
                 DiscoveryRoutes.Limits.of(maxWaiting),
                 gate);
         HistoryRoutes historyRoutes = new HistoryRoutes(history.reader(), gate);
@@ -187,6 +197,19 @@ final class Discovery {
         limits.table(registry.table());
         limits.capacity(registry.table(), capacity, role::holdsStore);
         limits.protection(registry.table());
+        metrics.gauge("rollcall_xds_streams", "Open xDS streams.", () -> xds == null ? 0 : xds.streams());
+        metrics.gauge(
+                "rollcall_xds_subscription_bytes",
+                "Estimated memory of the subscriptions of xDS clients.",
+                () -> xds == null ? 0 : (double) xds.bytes());
+        metrics.functionCounter(
+                "rollcall_xds_responses_total",
+                "Responses sent on xDS streams.",
+                () -> xds == null ? 0 : (double) xds.responses());
+        metrics.functionCounter(
+                "rollcall_xds_rejections_total",
+                "Responses that an xDS client has rejected (NACKs).",
+                () -> xds == null ? 0 : (double) xds.rejections());
     }
 
     private static Registry registry(Vertx vertx, AgentConfig config, KeyValue store, KeyValue lookups) {
@@ -251,6 +274,30 @@ final class Discovery {
     /** Adds all HTTP routes to a router. */
     void mountOn(Router router) {
         routes.forEach(route -> route.accept(router));
+    }
+
+    /** Adds the gRPC services. */
+    void addServices(ServiceRegistry services) {
+        CallHandler stream = (call, headers) -> xds().start(call, headers);
+        String aggregated = "envoy.service.discovery.v3.AggregatedDiscoveryService";
+        String endpoints = "envoy.service.endpoint.v3.EndpointDiscoveryService";
+        services.add(aggregated, "StreamAggregatedResources", stream).add(endpoints, "StreamEndpoints", stream);
+        String advice = "incremental xDS is not supported: use api_type GRPC instead of DELTA_GRPC";
+        services.refuse(aggregated, "DeltaAggregatedResources", advice).refuse(endpoints, "DeltaEndpoints", advice);
+    }
+
+    private synchronized XdsService xds() {
+        XdsService running = xds;
+        if (running == null) {
+            running = new XdsService(
+                    vertx,
+                    registry.table(),
+                    catalog,
+                    gate,
+                    XdsService.Limits.of(HeapShares.ofThisProcess().xdsBytes()));
+            xds = running;
+        }
+        return running;
     }
 
     void start() {

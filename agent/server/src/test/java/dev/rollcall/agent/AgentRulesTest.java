@@ -97,6 +97,7 @@ class AgentRulesTest {
                     AGENT + "http.discovery..",
                     AGENT + "http.consul..",
                     AGENT + "dns..",
+                    AGENT + "xds..",
                     AGENT + "catalog..",
                     AGENT + "keyvalue..")
             .should()
@@ -161,7 +162,8 @@ class AgentRulesTest {
     @ArchTest
     static final ArchRule ONLY_THE_CATALOG_KNOWS_ALL_SERVICES = noClasses()
             .that()
-            .resideInAnyPackage(AGENT + "http..", AGENT + "dns..", AGENT + "consul..", AGENT + "page..")
+            .resideInAnyPackage(
+                    AGENT + "http..", AGENT + "dns..", AGENT + "consul..", AGENT + "page..", AGENT + "xds..")
             .should()
             .dependOnClassesThat()
             .belongToAnyOf(TableSnapshot.class)

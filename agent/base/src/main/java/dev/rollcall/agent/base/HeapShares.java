@@ -104,6 +104,11 @@ public record HeapShares(long heapBytes, long acceptedRequestBytes) {
         return heapBytes / 128;
     }
 
+    /** Subscriptions of xDS clients. */
+    public long xdsBytes() {
+        return heapBytes / 8;
+    }
+
     /** Index for filtered queries. */
     public long catalogBytes() {
         return heapBytes / 8;

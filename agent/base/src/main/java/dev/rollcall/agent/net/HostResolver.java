@@ -73,6 +73,11 @@ public final class HostResolver {
         return new HostResolver(vertx, "rollcall-suspect-resolver", SUSPECT_THREADS);
     }
 
+    /** Creates a resolver for the addresses of instances, whose clients cannot resolve them. */
+    public static HostResolver ofEndpoints(Vertx vertx) {
+        return new HostResolver(vertx, "rollcall-endpoint-resolver", MEMBER_THREADS);
+    }
+
     /**
      * Reduces the JVM's DNS cache time from 30 s to a few seconds. Must be called before the process resolves its first
      * name, because the JVM reads these settings once.
@@ -98,13 +103,17 @@ public final class HostResolver {
         if (NetUtil.isValidIpV4Address(host) || (host.indexOf(':') >= 0 && host.indexOf('%') < 0)) {
             return Future.succeededFuture(List.of(SocketAddress.inetSocketAddress(port, host)));
         }
-        Context context = vertx.getOrCreateContext();
-        Promise<List<SocketAddress>> resolved = Promise.promise();
-        addresses(host)
+        return resolveName(host)
                 .map(all -> all.stream()
                         .map(address -> SocketAddress.inetSocketAddress(new InetSocketAddress(address, port)))
-                        .toList())
-                .onComplete(done -> context.runOnContext(v -> resolved.handle(done)));
+                        .toList());
+    }
+
+    /** Returns the addresses of a host name, in a later task of the caller's context. */
+    public Future<List<InetAddress>> resolveName(String host) {
+        Context context = vertx.getOrCreateContext();
+        Promise<List<InetAddress>> resolved = Promise.promise();
+        addresses(host).onComplete(done -> context.runOnContext(v -> resolved.handle(done)));
         return resolved.future();
     }
 

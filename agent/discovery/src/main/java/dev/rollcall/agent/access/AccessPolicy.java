@@ -4,6 +4,7 @@ import dev.rollcall.agent.net.HostAddress;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.net.SocketAddress;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * What an agent asks of callers while authentication is enabled.
@@ -17,7 +18,7 @@ public record AccessPolicy(Hosts anonymous, boolean readPermission, boolean user
 
     /** Headers of proxies and of health checks, which connect from this host for another caller. */
     private static final List<String> RELAYED =
-            List.of("Forwarded", "X-Forwarded-For", "X-Real-IP", "X-Rollcall-Check");
+            List.of("forwarded", "x-forwarded-for", "x-real-ip", "x-rollcall-check");
 
     /** A choice of hosts. */
     public enum Hosts {
@@ -29,13 +30,15 @@ public record AccessPolicy(Hosts anonymous, boolean readPermission, boolean user
 
     /** Whether a request without credentials acts as the user of the agent. */
     boolean trusts(HttpServerRequest request) {
-        if (anonymous != Hosts.LOCAL) {
-            return anonymous == Hosts.ALL;
-        }
         SocketAddress remote = request.connection().remoteAddress();
         String host = remote == null ? null : remote.hostAddress();
         boolean local =
                 host == null ? request.connection().localAddress().isDomainSocket() : HostAddress.isLoopback(host);
-        return local && RELAYED.stream().noneMatch(request.headers()::contains);
+        return trusts(local, request.headers()::contains);
+    }
+
+    /** @param hasHeader gets names in lower case */
+    boolean trusts(boolean local, Predicate<String> hasHeader) {
+        return anonymous == Hosts.LOCAL ? local && RELAYED.stream().noneMatch(hasHeader) : anonymous == Hosts.ALL;
     }
 }

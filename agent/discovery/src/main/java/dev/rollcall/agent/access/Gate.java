@@ -2,12 +2,14 @@ package dev.rollcall.agent.access;
 
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.Caller;
+import dev.rollcall.agent.grpc.ServerCall;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.registry.local.RegistrationRefusedException;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.storage.api.EtcdError;
+import io.netty.handler.codec.http2.Http2Headers;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -42,6 +44,61 @@ public final class Gate {
                 "rollcall_access_callers",
                 "Tokens and certificates whose permissions this agent keeps.",
                 identities::size);
+    }
+
+    /** An HTTP request or a gRPC call. */
+    interface Request {
+        Caller caller();
+
+        /** Whether it acts as the user of this agent if it has no credentials. */
+        boolean isTrusted();
+
+        /** Counts and logs a refusal. */
+        RejectedException refuse(int status, String user, String reason);
+    }
+
+    private Request request(RoutingContext context) {
+        return new Request() {
+            @Override
+            public Caller caller() {
+                return Gate.this.caller(context);
+            }
+
+            @Override
+            public boolean isTrusted() {
+                return policy.trusts(context.request());
+            }
+
+            @Override
+            public RejectedException refuse(int status, String user, String reason) {
+                return Gate.this.refuse(context, status, user, reason);
+            }
+        };
+    }
+
+    /** Returns the services that a gRPC call may read. */
+    public CallScope scopeOf(ServerCall call, Http2Headers headers) {
+        Caller given = Caller.ofGrpc(headers, call.remoteAddress(), policy.userNames() ? call.commonName() : null);
+        Caller caller = given.token() == null ? given : Caller.ofGrpc(headers, call.remoteAddress(), null);
+        boolean trusted = policy.trusts(call.isLocal(), name -> headers.contains(name));
+        String path = headers.path().toString();
+        return new CallScope(policy.readPermission() ? this : null, new Request() {
+            @Override
+            public Caller caller() {
+                return caller;
+            }
+
+            @Override
+            public boolean isTrusted() {
+                return trusted;
+            }
+
+            @Override
+            public RejectedException refuse(int status, String user, String reason) {
+                refusals.add(status, path, caller.address(), () -> Future.succeededFuture(user), reason);
+                return new RejectedException(status, reason);
+            }
+        });
     }
 
     public boolean isAuthenticationEnabled() {
@@ -103,15 +160,19 @@ public final class Gate {
 
     /** Fails with a {@link RejectedException} unless the request has valid credentials or needs none. */
     Future<Rights> rights(RoutingContext context, boolean forChange) {
-        return find(context, forChange)
-                .transform((rights, cause) -> cause == null && rights != GrantedRights.NONE
-                        ? Future.succeededFuture(rights)
-                        : Future.failedFuture(cause == null ? withoutCredentials(context) : failure(context, cause)));
+        return rights(request(context), forChange);
     }
 
-    private Future<Rights> find(RoutingContext context, boolean forChange) {
-        Caller caller = caller(context);
-        if (caller.hasCredentials() || !policy.trusts(context.request())) {
+    Future<Rights> rights(Request request, boolean forChange) {
+        return find(request, forChange)
+                .transform((rights, cause) -> cause == null && rights != GrantedRights.NONE
+                        ? Future.succeededFuture(rights)
+                        : Future.failedFuture(cause == null ? withoutCredentials(request) : failure(request, cause)));
+    }
+
+    private Future<Rights> find(Request request, boolean forChange) {
+        Caller caller = request.caller();
+        if (caller.hasCredentials() || !request.isTrusted()) {
             return identities.of(caller, forChange);
         }
         // What the agent holds was read as its user.
@@ -124,9 +185,8 @@ public final class Gate {
                 : Future.succeededFuture(GrantedRights.UNLIMITED);
     }
 
-    private RejectedException withoutCredentials(RoutingContext context) {
-        return refuse(
-                context,
+    private RejectedException withoutCredentials(Request request) {
+        return request.refuse(
                 401,
                 "",
                 "authentication is enabled: send a token (Authorization: Bearer, X-Consul-Token) or the certificate of a user."
@@ -138,29 +198,30 @@ public final class Gate {
 
     /** Returns the response to an error of the store about the caller. */
     RejectedException failure(RoutingContext context, Throwable cause) {
+        return failure(request(context), cause);
+    }
+
+    RejectedException failure(Request request, Throwable cause) {
         if (cause instanceof RejectedException rejected) {
             return rejected;
         }
         int status = StoreErrors.status(cause);
-        String name = Objects.toString(caller(context).commonName(), "");
+        String name = Objects.toString(request.caller().commonName(), "");
         if (!name.isEmpty() && EtcdError.USER_EMPTY.matches(cause)) {
-            return refuse(
-                    context,
+            return request.refuse(
                     401,
                     name,
                     "this agent has no --agent-user, so it cannot ask for the permissions of a certificate: send a token");
         }
         if (status == 401 && name.isEmpty()) {
-            return refuse(
-                    context,
+            return request.refuse(
                     401,
                     "",
                     "the token is unknown, revoked or expired (" + cause.getMessage()
                             + "): log in again, or see 'rollcall token create'");
         }
         return status == 401 || status == 403
-                ? refuse(
-                        context,
+                ? request.refuse(
                         403,
                         name,
                         "the store refuses "
@@ -200,9 +261,12 @@ public final class Gate {
     }
 
     RejectedException denial(RoutingContext context, Rights rights, Rights.Action action, String service) {
+        return denial(request(context), rights, action, service);
+    }
+
+    static RejectedException denial(Request request, Rights rights, Rights.Action action, String service) {
         String verb = action == Rights.Action.READ ? "read" : "write";
-        return refuse(
-                context,
+        return request.refuse(
                 403,
                 rights.user(),
                 "Permission denied: " + (rights.user().isEmpty() ? "the user" : "user " + rights.user()) + " needs "
@@ -234,7 +298,7 @@ public final class Gate {
 
     /** Returns which services a request may write, and so see the targets and outputs of their checks. Never fails. */
     public Future<Predicate<String>> owned(RoutingContext context, Collection<String> services) {
-        return (actsAsAgent(context) ? Future.succeededFuture(GrantedRights.UNLIMITED) : find(context, false))
+        return (actsAsAgent(context) ? Future.succeededFuture(GrantedRights.UNLIMITED) : find(request(context), false))
                 .compose(rights -> rights.select(Rights.Action.WRITE, services))
                 .recover(cause -> Future.succeededFuture(service -> false));
     }

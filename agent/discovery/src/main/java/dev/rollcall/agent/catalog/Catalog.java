@@ -28,6 +28,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -187,6 +188,17 @@ public final class Catalog {
     /** Returns the readers of the store, for a {@link Selection#paged} result. */
     public Scans scans() {
         return scans;
+    }
+
+    /** Passes all services to a receiver, in one or more pages and on any thread. A service can continue on the next page. */
+    public Future<Void> forEach(Consumer<List<ServiceView>> receiver) {
+        return all().compose(all -> all.paged()
+                ? scans.forEach(stored -> true, receiver)
+                : run(deadline -> {
+                            receiver.accept(all.services());
+                            return true;
+                        })
+                        .mapEmpty());
     }
 
     /** Finds the first matches among all instances. */

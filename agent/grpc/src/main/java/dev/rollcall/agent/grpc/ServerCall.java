@@ -61,6 +61,11 @@ public final class ServerCall {
         return connection.remoteAddress();
     }
 
+    /** Whether the client uses the loopback interface or a unix socket. */
+    public boolean isLocal() {
+        return connection.isLocal();
+    }
+
     /** Common name of the client's certificate if it was verified; null if there is none. */
     public @Nullable String commonName() {
         return connection.commonName();

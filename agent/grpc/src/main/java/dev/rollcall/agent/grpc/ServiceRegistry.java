@@ -23,6 +23,14 @@ public final class ServiceRegistry implements CallHandler {
         return this;
     }
 
+    /** Adds a method whose calls end with UNIMPLEMENTED and this advice. */
+    public ServiceRegistry refuse(String service, String method, String advice) {
+        return add(service, method, (call, headers) -> {
+            call.close(new GrpcStatus(GrpcStatus.UNIMPLEMENTED, advice));
+            return ServerCall.IGNORE;
+        });
+    }
+
     @Override
     public CallListener start(ServerCall call, Http2Headers headers) {
         String path = headers.path().toString(); // kept with the header, and so in the connection's HPACK table

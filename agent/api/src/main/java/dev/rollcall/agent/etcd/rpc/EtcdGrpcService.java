@@ -11,6 +11,7 @@ import dev.rollcall.agent.grpc.ServiceRegistry;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.netty.handler.codec.http2.Http2Headers;
+import java.util.function.Consumer;
 
 /** The etcd services and gRPC's health service, with their metadata, errors and metrics. Messages stay bytes. */
 public final class EtcdGrpcService {
@@ -38,7 +39,18 @@ public final class EtcdGrpcService {
      * @param meters count the calls
      */
     public static GrpcService of(Backend backend, long maxRequestBytes, boolean reflection, GrpcMetrics meters) {
+        return of(backend, maxRequestBytes, reflection, meters, others -> {});
+    }
+
+    /** @param others adds further services of the port */
+    public static GrpcService of(
+            Backend backend,
+            long maxRequestBytes,
+            boolean reflection,
+            GrpcMetrics meters,
+            Consumer<ServiceRegistry> others) {
         EtcdGrpcService etcd = new EtcdGrpcService(meters);
+        others.accept(etcd.services);
         for (EtcdMethod method : EtcdMethod.values()) {
             etcd.add(
                     method.type(),

@@ -52,7 +52,7 @@ final class AgentHandlers {
         ReadScope scope = ReadScope.of(context);
         LocalViews.of(context, services, gate)
                 .compose(local -> scope.filter(gate.refusals().registrations(), Refusals.Registration::service)
-                        .onSuccess(refused -> {
+                        .compose(refused -> scope.coversAll().onSuccess(readsAll -> {
                             ListBody<?> body = ResponseBodies.agent(
                                     agent,
                                     table,
@@ -61,9 +61,10 @@ final class AgentHandlers {
                                     local,
                                     gate,
                                     refused);
+                            JsonObject xds = agent.xds().apply(readsAll);
                             DiscoveryRoutes.jsonHead(context);
-                            responses.send(context, body.parts("", ""));
-                        }))
+                            responses.send(context, (xds == null ? body : body.put("xds", xds)).parts("", ""));
+                        })))
                 .onFailure(context::fail);
     }
 

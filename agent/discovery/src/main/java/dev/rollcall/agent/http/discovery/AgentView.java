@@ -1,6 +1,8 @@
 package dev.rollcall.agent.http.discovery;
 
+import io.vertx.core.json.JsonObject;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -8,10 +10,16 @@ import org.jspecify.annotations.Nullable;
  * Properties of the agent that {@code /v1/agent} returns.
  *
  * @param upstream returns the member that a client agent is connected to, as {@code host:port}; null if there is none
+ * @param xds returns the state of xDS, with details if the reader may see all services; null before the first xDS call
  */
-public record AgentView(String id, String role, Supplier<@Nullable String> upstream, BooleanSupplier holdsStore) {
+public record AgentView(
+        String id,
+        String role,
+        Supplier<@Nullable String> upstream,
+        BooleanSupplier holdsStore,
+        Function<Boolean, @Nullable JsonObject> xds) {
     /** Creates the view of an agent without a store. */
     public AgentView(String id, String role, Supplier<@Nullable String> upstream) {
-        this(id, role, upstream, () -> false);
+        this(id, role, upstream, () -> false, detailed -> null);
     }
 }

@@ -1,0 +1,145 @@
+package dev.rollcall.agent.xds;
+
+import com.google.protobuf.ByteString;
+import dev.rollcall.agent.xds.XdsProto.ClusterLoadAssignment;
+import dev.rollcall.agent.xds.XdsProto.LbEndpoint;
+import dev.rollcall.agent.xds.XdsProto.Locality;
+import dev.rollcall.agent.xds.XdsProto.LocalityEndpoints;
+import dev.rollcall.agent.xds.XdsProto.Weight;
+import dev.rollcall.registry.balance.TrafficShares;
+import dev.rollcall.registry.model.Instance;
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns the endpoints of a service into an assignment that Envoy and every gRPC library accept.
+ *
+ * <p>Envoy obeys the weights of endpoints, gRPC only those of localities. So each zone and weight is a locality, which weighs as
+ * much as its endpoints together. Endpoints that the client's zone does not need have the second priority.
+ */
+final class Assignments {
+    private static final int HEALTHY = 1;
+
+    /** Clients reject weights whose sum exceeds 32 bits. Rounding up needs a margin. */
+    private static final long MAX_TOTAL = 1L << 30;
+
+    private Assignments() {}
+
+    /**
+     * What a client learns of an instance.
+     *
+     * @param address an IP address in its shortest notation
+     * @param weight at least 1
+     */
+    record Endpoint(String address, int port, String zone, long weight) {}
+
+    /**
+     * Returns the endpoints of instances. Those without a port or an IP address are left out, and equal ones are merged.
+     *
+     * @param hosts returns the IP address of a host name; null if it has none
+     */
+    static List<Endpoint> endpoints(List<Instance> instances, Function<String, @Nullable InetAddress> hosts) {
+        record Socket(InetAddress address, int port) {}
+        Map<Socket, Endpoint> distinct = new LinkedHashMap<>();
+        for (Instance instance : instances) {
+            InetAddress address = needsLookup(instance) ? hosts.apply(instance.address()) : literal(instance.address());
+            if (address != null && instance.port() != 0) {
+                // Unpaired surrogates are all encoded alike, which must not make two localities equal.
+                String zone = new String(instance.zone().getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
+                distinct.merge(
+                        new Socket(address, instance.port()),
+                        new Endpoint(
+                                NetUtil.toAddressString(address),
+                                instance.port(),
+                                zone,
+                                Math.max(1, instance.effectiveWeight())),
+                        (first, same) -> new Endpoint(
+                                first.address(), first.port(), first.zone(), first.weight() + same.weight()));
+            }
+        }
+        return List.copyOf(distinct.values());
+    }
+
+    /** Whether an instance with a port has a host name instead of an IP address. */
+    static boolean needsLookup(Instance instance) {
+        String address = instance.address();
+        return instance.port() != 0 && address.indexOf(':') < 0 && !NetUtil.isValidIpV4Address(address);
+    }
+
+    /** Returns null for an address with a scope, which holds on one host only. */
+    private static @Nullable InetAddress literal(String address) {
+        byte[] bytes = address.indexOf('%') < 0 ? NetUtil.createByteArrayFromIpAddressString(address) : null;
+        try {
+            return bytes == null ? null : InetAddress.getByAddress(bytes);
+        } catch (UnknownHostException wrongLength) {
+            throw new IllegalStateException(wrongLength);
+        }
+    }
+
+    /**
+     * Returns an assignment without its name.
+     *
+     * @param zone of the client; empty for no preference
+     */
+    static ByteString encode(List<Endpoint> endpoints, String zone) {
+        long[] shares = TrafficShares.of(
+                zone,
+                endpoints.stream().map(Endpoint::zone).toList(),
+                endpoints.stream().mapToLong(Endpoint::weight).toArray());
+        double[] totals = new double[2];
+        for (int i = 0; i < shares.length; i++) {
+            totals[priority(shares[i])] += (double) share(endpoints.get(i), shares[i]);
+        }
+        Map<Locality, LocalityEndpoints.Builder> localities = new LinkedHashMap<>();
+        for (int i = 0; i < shares.length; i++) {
+            Endpoint endpoint = endpoints.get(i);
+            int priority = priority(shares[i]);
+            double scale = Math.min(1, (double) MAX_TOTAL / totals[priority]);
+            int weight = (int) Math.max(1, Math.round((double) share(endpoint, shares[i]) * scale));
+            LocalityEndpoints.Builder group = localities.computeIfAbsent(
+                    Locality.newBuilder()
+                            .setZone(endpoint.zone())
+                            .setSubZone("w" + endpoint.weight())
+                            .build(),
+                    locality ->
+                            LocalityEndpoints.newBuilder().setLocality(locality).setPriority(priority));
+            group.setLoadBalancingWeight(weight(group.getLoadBalancingWeight().getValue() + weight))
+                    .addLbEndpoints(encode(endpoint, weight));
+        }
+        ClusterLoadAssignment.Builder assignment = ClusterLoadAssignment.newBuilder();
+        localities.values().forEach(assignment::addEndpoints);
+        return assignment.build().toByteString();
+    }
+
+    private static int priority(long share) {
+        return share > 0 ? 0 : 1;
+    }
+
+    private static long share(Endpoint endpoint, long ofZone) {
+        return ofZone > 0 ? ofZone : endpoint.weight();
+    }
+
+    private static LbEndpoint encode(Endpoint endpoint, int weight) {
+        LbEndpoint.SocketAddress socket = LbEndpoint.SocketAddress.newBuilder()
+                .setAddress(endpoint.address())
+                .setPortValue(endpoint.port())
+                .build();
+        return LbEndpoint.newBuilder()
+                .setEndpoint(LbEndpoint.Endpoint.newBuilder()
+                        .setAddress(LbEndpoint.Address.newBuilder().setSocketAddress(socket)))
+                .setHealthStatus(HEALTHY)
+                .setLoadBalancingWeight(weight(weight))
+                .build();
+    }
+
+    private static Weight weight(int value) {
+        return Weight.newBuilder().setValue(value).build();
+    }
+}

@@ -1,0 +1,81 @@
+package dev.rollcall.agent.xds;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.Parser;
+import com.google.protobuf.WireFormat;
+import dev.rollcall.agent.xds.XdsProto.DiscoveryRequest;
+import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.registry.dns.DerivedLabel;
+import dev.rollcall.registry.model.DnsLabel;
+import java.io.IOException;
+
+/** Reads the requests of xDS clients. */
+final class Requests {
+    /** Maximum number of names of a stream. */
+    static final int MAX_NAMES = 20_000;
+
+    static final int MAX_NAME_LENGTH = 512;
+
+    /** Envoy's node has 60 KB of fields that are of no use here. */
+    private static final Parser<DiscoveryRequest> PARSER = DiscardUnknownFieldsParser.wrap(DiscoveryRequest.parser());
+
+    private Requests() {}
+
+    /** Ends a stream. */
+    static final class RefusedException extends RuntimeException {
+        private final int code;
+
+        RefusedException(int code, String message) {
+            super(message, null, false, false);
+            this.code = code;
+        }
+
+        GrpcStatus status() {
+            return new GrpcStatus(code, String.valueOf(getMessage()));
+        }
+    }
+
+    /** @throws RefusedException if the request is invalid or beyond the limits */
+    static DiscoveryRequest parse(byte[] message) {
+        try {
+            // Decoded, short names take twenty times the memory of their message.
+            requireFewNames(countNames(message));
+            DiscoveryRequest request = PARSER.parseFrom(message);
+            for (String name : request.getResourceNamesList()) {
+                if (name.isEmpty() || name.length() > MAX_NAME_LENGTH) {
+                    throw new RefusedException(
+                            GrpcStatus.INVALID_ARGUMENT,
+                            "a resource name must have 1 to " + MAX_NAME_LENGTH
+                                    + " characters: use the name of a service");
+                }
+            }
+            return request;
+        } catch (IOException e) {
+            throw new RefusedException(
+                    GrpcStatus.INVALID_ARGUMENT, "the message is no DiscoveryRequest of xDS v3: " + e.getMessage());
+        }
+    }
+
+    private static int countNames(byte[] message) throws IOException {
+        CodedInputStream in = CodedInputStream.newInstance(message);
+        int names = 0;
+        for (int tag = in.readTag(); tag != 0 && in.skipField(tag); tag = in.readTag()) {
+            names += WireFormat.getTagFieldNumber(tag) == DiscoveryRequest.RESOURCE_NAMES_FIELD_NUMBER ? 1 : 0;
+        }
+        return names;
+    }
+
+    static void requireFewNames(int names) {
+        if (names > MAX_NAMES) {
+            throw new RefusedException(
+                    GrpcStatus.RESOURCE_EXHAUSTED,
+                    "a stream can follow at most " + MAX_NAMES + " services: name those that the client needs");
+        }
+    }
+
+    /** Returns the service of a resource. gRPC asks for its target, which may have a port. Consul's names of services work too. */
+    static String service(String name) {
+        return DnsLabel.isLegal(name) ? name : DerivedLabel.of(name.replaceFirst("(?<=.):\\d{1,5}$", ""));
+    }
+}

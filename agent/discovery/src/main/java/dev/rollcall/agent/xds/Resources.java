@@ -1,0 +1,83 @@
+package dev.rollcall.agent.xds;
+
+import com.google.protobuf.ByteString;
+import dev.rollcall.agent.xds.XdsProto.Any;
+import dev.rollcall.agent.xds.XdsProto.Cluster;
+import dev.rollcall.agent.xds.XdsProto.ClusterLoadAssignment;
+import dev.rollcall.agent.xds.XdsProto.Empty;
+import dev.rollcall.agent.xds.XdsProto.HttpConnectionManager;
+import dev.rollcall.agent.xds.XdsProto.HttpProtocolOptions;
+import dev.rollcall.agent.xds.XdsProto.Listener;
+
+/** Encodes the resources of a name. Its listener routes all calls to its cluster, which gets its endpoints on the same stream. */
+final class Resources {
+    private static final int DISCOVERY_BY_EDS = 3;
+    private static final String PROTOCOL_OPTIONS = "extensions.upstreams.http.v3.HttpProtocolOptions";
+    private static final Empty EMPTY = Empty.getDefaultInstance();
+
+    /** Envoy has no panic mode for it, and drops a removed instance even while its own check of it passes. */
+    private static final Cluster CLUSTER = Cluster.newBuilder()
+            .setType(DISCOVERY_BY_EDS)
+            .setEdsClusterConfig(Cluster.EdsClusterConfig.newBuilder()
+                    .setEdsConfig(Cluster.ConfigSource.newBuilder().setAds(EMPTY)))
+            .setCommonLbConfig(Cluster.CommonLbConfig.newBuilder().setHealthyPanicThreshold(EMPTY))
+            .setIgnoreHealthOnHostRemoval(true)
+            .build();
+
+    private Resources() {}
+
+    static Any listener(String name) {
+        HttpConnectionManager.Route route = HttpConnectionManager.Route.newBuilder()
+                .setMatch(HttpConnectionManager.RouteMatch.newBuilder().setPrefix(""))
+                .setRoute(HttpConnectionManager.RouteAction.newBuilder().setCluster(name))
+                .build();
+        HttpConnectionManager manager = HttpConnectionManager.newBuilder()
+                .setRouteConfig(HttpConnectionManager.RouteConfiguration.newBuilder()
+                        .addVirtualHosts(HttpConnectionManager.VirtualHost.newBuilder()
+                                .addDomains("*")
+                                .addRoutes(route)))
+                .addHttpFilters(HttpConnectionManager.HttpFilter.newBuilder()
+                        .setName("router")
+                        .setTypedConfig(extension("extensions.filters.http.router.v3.Router", ByteString.EMPTY)))
+                .build();
+        Any api = extension(
+                "extensions.filters.network.http_connection_manager.v3.HttpConnectionManager", manager.toByteString());
+        return ResourceType.LISTENER.pack(Listener.newBuilder()
+                .setName(name)
+                .setApiListener(Listener.ApiListener.newBuilder().setApiListener(api))
+                .build()
+                .toByteString());
+    }
+
+    static Any cluster(String name, Protocol protocol) {
+        Cluster.Builder cluster = CLUSTER.toBuilder().setName(name);
+        if (protocol != Protocol.HTTP) {
+            HttpProtocolOptions.Versions.Builder versions =
+                    HttpProtocolOptions.Versions.newBuilder().setHttp2ProtocolOptions(EMPTY);
+            HttpProtocolOptions.Builder options = protocol == Protocol.HTTP2
+                    ? HttpProtocolOptions.newBuilder().setExplicitHttpConfig(versions)
+                    : HttpProtocolOptions.newBuilder()
+                            .setUseDownstreamProtocolConfig(versions.setHttpProtocolOptions(EMPTY));
+            cluster.addTypedExtensionProtocolOptions(Cluster.Extension.newBuilder()
+                    .setKey("envoy." + PROTOCOL_OPTIONS)
+                    .setValue(extension(PROTOCOL_OPTIONS, options.build().toByteString())));
+        }
+        return ResourceType.CLUSTER.pack(cluster.build().toByteString());
+    }
+
+    /** @param localities from {@link Assignments#encode}. Concatenated messages are one message */
+    static Any assignment(String name, ByteString localities) {
+        return ResourceType.ASSIGNMENT.pack(ClusterLoadAssignment.newBuilder()
+                .setClusterName(name)
+                .build()
+                .toByteString()
+                .concat(localities));
+    }
+
+    private static Any extension(String type, ByteString value) {
+        return Any.newBuilder()
+                .setTypeUrl(ResourceType.URL_PREFIX + type)
+                .setValue(value)
+                .build();
+    }
+}

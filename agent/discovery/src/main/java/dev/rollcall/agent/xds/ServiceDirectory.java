@@ -1,0 +1,138 @@
+package dev.rollcall.agent.xds;
+
+import dev.rollcall.agent.catalog.Catalog;
+import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.registry.table.Subscription;
+import io.vertx.core.Vertx;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The names and protocols of all services, for the streams of an event loop that ask for all clusters. Confined to that loop. */
+final class ServiceDirectory {
+    /** A service stays this long after its last instance, because Envoy drops the connections and counters of a cluster. */
+    static final long LINGER_MS = 300_000;
+
+    private static final Logger LOG = LoggerFactory.getLogger(ServiceDirectory.class);
+    private static final long MIN_PAUSE_MS = 100;
+    private static final long RETRY_MS = 1_000;
+
+    /** The pause after reading all services, in multiples of its duration. */
+    private static final long PAUSE_FACTOR = 10;
+
+    private final Vertx vertx;
+    private final Catalog catalog;
+    private final long maxServices;
+    private final long lingerMs;
+    private final Set<Runnable> listeners = new LinkedHashSet<>();
+    private final Map<String, Long> emptySinceMs = new HashMap<>();
+    private @Nullable Subscription subscription;
+    private @Nullable Map<String, Protocol> services;
+    private long lingerTimer = -1;
+    private boolean busy;
+    private boolean outdated;
+    private boolean failing;
+
+    /** @param maxServices a list ends after one more, which shows that it is too long */
+    ServiceDirectory(Vertx vertx, Catalog catalog, long maxServices, long lingerMs) {
+        this.vertx = vertx;
+        this.catalog = catalog;
+        this.maxServices = maxServices;
+        this.lingerMs = lingerMs;
+    }
+
+    /** Returns the same object until it changes; null before the first list. */
+    @Nullable
+    Map<String, Protocol> services() {
+        return services;
+    }
+
+    void add(Runnable listener) {
+        listeners.add(listener);
+        if (subscription == null) {
+            subscription = catalog.subscribe(this::read);
+        }
+    }
+
+    void remove(Runnable listener) {
+        listeners.remove(listener);
+        if (listeners.isEmpty() && subscription != null) {
+            subscription.close();
+            subscription = null;
+            services = null;
+            emptySinceMs.clear();
+            vertx.cancelTimer(lingerTimer);
+        }
+    }
+
+    private void read() {
+        outdated = busy;
+        if (busy || listeners.isEmpty()) {
+            return;
+        }
+        busy = true;
+        long startMs = nowMs();
+        Map<String, Protocol.Votes> votes = new HashMap<>();
+        catalog.forEach(page -> count(page, votes)).onComplete(read -> {
+            if (read.succeeded() && !listeners.isEmpty()) {
+                replace(votes);
+            } else if (read.failed() && !failing) {
+                LOG.warn(
+                        "xds: cannot list the services, clients keep their clusters: {}",
+                        read.cause().getMessage());
+            }
+            failing = read.failed();
+            outdated |= failing;
+            vertx.setTimer(failing ? RETRY_MS : Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (nowMs() - startMs)), id -> {
+                busy = false;
+                if (outdated) {
+                    read();
+                }
+            });
+        });
+    }
+
+    private void count(List<ServiceView> page, Map<String, Protocol.Votes> votes) {
+        for (ServiceView view : page) {
+            if (!view.instances().isEmpty() && votes.size() <= maxServices) {
+                votes.computeIfAbsent(view.name(), name -> new Protocol.Votes()).add(view.instances());
+            }
+        }
+    }
+
+    private void replace(Map<String, Protocol.Votes> votes) {
+        Map<String, Protocol> next = new TreeMap<>();
+        votes.forEach((name, counted) -> next.put(name, counted.winner()));
+        long nowMs = nowMs();
+        emptySinceMs.keySet().removeAll(votes.keySet());
+        Objects.requireNonNullElse(services, Map.<String, Protocol>of()).forEach((name, protocol) -> {
+            if (!votes.containsKey(name)
+                    && next.size() < maxServices
+                    && nowMs - emptySinceMs.computeIfAbsent(name, key -> nowMs) < lingerMs) {
+                next.put(name, protocol);
+            }
+        });
+        emptySinceMs.keySet().retainAll(next.keySet());
+        vertx.cancelTimer(lingerTimer);
+        if (!emptySinceMs.isEmpty()) {
+            lingerTimer = vertx.setTimer(Collections.min(emptySinceMs.values()) + lingerMs - nowMs, id -> read());
+        }
+        if (!next.equals(services)) {
+            services = next;
+            List.copyOf(listeners).forEach(Runnable::run);
+        }
+    }
+
+    private static long nowMs() {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+    }
+}

@@ -1,0 +1,135 @@
+package dev.rollcall.agent.xds;
+
+import com.google.protobuf.ByteString;
+import dev.rollcall.agent.xds.Assignments.Endpoint;
+import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.registry.table.Subscription;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.net.InetAddress;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The endpoints and the protocol of one service, for all streams of an event loop. Confined to that loop. */
+final class ServiceFeed {
+    /** How long the first list waits for host names. */
+    private static final long FIRST_LOOKUP_MS = 2_000;
+
+    private static final long REFRESH_MS = 10_000;
+
+    /** Lookups that end within this time change the list once. */
+    private static final long LOOKUP_BATCH_MS = 5;
+
+    private static final int MAX_ENCODED_ZONES = 8;
+    private static final long NO_TIMER = -1;
+
+    private final String service;
+    private final Vertx vertx;
+    private final Lookup lookup;
+    private final ResolvedHosts hosts;
+    private final Subscription subscription;
+    private final Set<Runnable> listeners = new LinkedHashSet<>();
+    private final Map<String, ByteString> encoded = new HashMap<>();
+
+    private @Nullable ServiceView view;
+    private @Nullable List<Endpoint> endpoints;
+    private Protocol protocol = Protocol.HTTP;
+    private long timer = NO_TIMER;
+    private boolean waitedForHosts;
+    private boolean hostsChanged;
+
+    ServiceFeed(String service, Vertx vertx, Lookup lookup, Function<String, Future<List<InetAddress>>> resolver) {
+        this.service = service;
+        this.vertx = vertx;
+        this.lookup = lookup;
+        this.hosts = new ResolvedHosts(service, resolver, this::hostsChanged);
+        this.subscription = lookup.subscribe(service, (next, reset) -> {
+            view = next;
+            hosts.follow(next.endpoints());
+            update();
+        });
+    }
+
+    /** @param listener runs when the list becomes known, and after each change of it or of the protocol */
+    void add(Runnable listener) {
+        listeners.add(listener);
+    }
+
+    /** Removes a listener. The feed ends with its last one, and then returns true. */
+    boolean remove(Runnable listener) {
+        listeners.remove(listener);
+        if (listeners.isEmpty()) {
+            view = null;
+            subscription.close();
+            vertx.cancelTimer(timer);
+        }
+        return listeners.isEmpty();
+    }
+
+    boolean isKnown() {
+        return endpoints != null;
+    }
+
+    Protocol protocol() {
+        return protocol;
+    }
+
+    /** Returns {@link Assignments#encode} for a client in this zone; empty if there are no endpoints. */
+    ByteString localities(String zone) {
+        List<Endpoint> known = endpoints;
+        if (encoded.size() >= MAX_ENCODED_ZONES && !encoded.containsKey(zone)) {
+            encoded.clear();
+        }
+        return known == null ? ByteString.EMPTY : encoded.computeIfAbsent(zone, key -> Assignments.encode(known, zone));
+    }
+
+    private void hostsChanged() {
+        if (!hostsChanged) {
+            hostsChanged = true;
+            vertx.setTimer(LOOKUP_BATCH_MS, id -> {
+                hostsChanged = false;
+                update();
+            });
+        }
+    }
+
+    private void update() {
+        ServiceView current = view;
+        if (current == null) {
+            return;
+        }
+        List<Endpoint> next = Assignments.endpoints(current.endpoints(), hosts::addressOf);
+        // A known list does not wait for a name server, because that would delay a drain.
+        boolean doubtful = next.isEmpty()
+                ? hosts.isPending() || isLeftOut()
+                : endpoints == null && hosts.isPending() && !waitedForHosts;
+        if (timer == NO_TIMER && (doubtful || !hosts.isEmpty())) {
+            timer = vertx.setTimer(doubtful ? FIRST_LOOKUP_MS : REFRESH_MS, id -> {
+                timer = NO_TIMER;
+                waitedForHosts = true;
+                hosts.refresh();
+                update();
+            });
+        }
+        Protocol chosen = current.instances().isEmpty()
+                ? protocol
+                : new Protocol.Votes().add(current.instances()).winner();
+        if (!doubtful && (!next.equals(endpoints) || chosen != protocol)) {
+            endpoints = next;
+            protocol = chosen;
+            encoded.clear();
+            listeners.forEach(Runnable::run);
+        }
+    }
+
+    private boolean isLeftOut() {
+        Future<Lookup.Found> found = lookup.inspect(service);
+        return found.succeeded() && found.result().isLeftOut();
+    }
+}

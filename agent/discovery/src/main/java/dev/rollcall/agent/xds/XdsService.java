@@ -1,0 +1,158 @@
+package dev.rollcall.agent.xds;
+
+import dev.rollcall.agent.access.Gate;
+import dev.rollcall.agent.catalog.Catalog;
+import dev.rollcall.agent.grpc.CallHandler;
+import dev.rollcall.agent.grpc.CallListener;
+import dev.rollcall.agent.grpc.ServerCall;
+import dev.rollcall.agent.net.HostResolver;
+import dev.rollcall.agent.xds.Requests.RefusedException;
+import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.registry.table.Lookup;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.vertx.core.Context;
+import io.vertx.core.Vertx;
+import io.vertx.core.json.JsonObject;
+import java.time.Instant;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Serves the xDS streams of an agent, limits their memory, and counts what their clients reject. Thread-safe. */
+public final class XdsService implements CallHandler {
+    private static final Logger LOG = LoggerFactory.getLogger(XdsService.class);
+
+    private final Vertx vertx;
+    private final Lookup lookup;
+    private final Gate gate;
+    private final Limits limits;
+    private final Catalog catalog;
+    private final HostResolver hosts;
+    private final AtomicInteger streams = new AtomicInteger();
+    private final AtomicLong bytes = new AtomicLong();
+    private final LongAdder responses = new LongAdder();
+    private final LongAdder rejections = new LongAdder();
+    private volatile @Nullable Rejection lastRejection;
+
+    /**
+     * @param maxBytes memory of the subscriptions of all streams
+     * @param resumeMs how long a client that has reconnected keeps its lists although this agent has no instances for them
+     * @param lingerMs see {@link ServiceDirectory#LINGER_MS}
+     */
+    public record Limits(long maxBytes, long resumeMs, long lingerMs) {
+        private static final long RESUME_MS = 10_000;
+
+        public static Limits of(long maxBytes) {
+            return new Limits(maxBytes, RESUME_MS, ServiceDirectory.LINGER_MS);
+        }
+    }
+
+    private record Rejection(Instant time, String client, String type, String message) {}
+
+    public XdsService(Vertx vertx, Lookup lookup, Catalog catalog, Gate gate, Limits limits) {
+        this.vertx = vertx;
+        this.lookup = lookup;
+        this.gate = gate;
+        this.limits = limits;
+        this.catalog = catalog;
+        this.hosts = HostResolver.ofEndpoints(vertx);
+    }
+
+    @Override
+    public CallListener start(ServerCall call, Http2Headers headers) {
+        call.markLongLived();
+        call.closeAtDeadline();
+        streams.incrementAndGet();
+        Context context = vertx.getOrCreateContext();
+        return new XdsStream(this, call, gate.scopeOf(call, headers), context, feedsOf(context));
+    }
+
+    /** Timers end with their context, so each has its own feeds. */
+    private Feeds feedsOf(Context context) {
+        Feeds feeds = context.get(this);
+        if (feeds == null) {
+            long maxServices = Math.min(Requests.MAX_NAMES, limits.maxBytes() / XdsStream.CLUSTER_BYTES);
+            feeds = new Feeds(
+                    service -> new ServiceFeed(service, vertx, lookup, hosts::resolveName),
+                    new ServiceDirectory(vertx, catalog, maxServices, limits.lingerMs()),
+                    this::reserve);
+            context.put(this, feeds);
+        }
+        return feeds;
+    }
+
+    public int streams() {
+        return streams.get();
+    }
+
+    /** Returns an estimate of the memory of all subscriptions. */
+    public long bytes() {
+        return bytes.get();
+    }
+
+    public long responses() {
+        return responses.sum();
+    }
+
+    /** Returns the number of NACKs. */
+    public long rejections() {
+        return rejections.sum();
+    }
+
+    /** @param detailed whether the reader may see the last rejection, which can quote any service */
+    public JsonObject describe(boolean detailed) {
+        JsonObject state = new JsonObject().put("streams", streams()).put("rejections", rejections());
+        Rejection last = lastRejection;
+        return last == null || !detailed
+                ? state
+                : state.put(
+                        "lastRejection",
+                        JsonObject.of(
+                                "time",
+                                last.time().toString(),
+                                "client",
+                                last.client(),
+                                "type",
+                                last.type(),
+                                "message",
+                                last.message()));
+    }
+
+    long resumeMs() {
+        return limits.resumeMs();
+    }
+
+    boolean isStale() {
+        return lookup.isStale();
+    }
+
+    /** @throws RefusedException if the subscriptions would exceed their memory */
+    void reserve(long more) {
+        if (more != 0 && bytes.addAndGet(more) > limits.maxBytes() && more > 0) {
+            bytes.addAndGet(-more);
+            throw new RefusedException(
+                    GrpcStatus.RESOURCE_EXHAUSTED,
+                    "the xDS clients of this agent follow more services than fit into " + limits.maxBytes()
+                            + " bytes: name those that they need, or give the agent more memory");
+        }
+    }
+
+    void responded() {
+        responses.increment();
+    }
+
+    void rejected(String client, ResourceType type, String message) {
+        String name = type.url().substring(type.url().lastIndexOf('.') + 1);
+        lastRejection = new Rejection(Instant.now(), client, name, message);
+        rejections.increment();
+        LOG.warn("xds: client {} rejected a {} and keeps its last one (NACK): {}", client, name, message);
+    }
+
+    void ended(long reservedBytes) {
+        bytes.addAndGet(-reservedBytes);
+        streams.decrementAndGet();
+    }
+}

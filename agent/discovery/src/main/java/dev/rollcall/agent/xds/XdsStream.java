@@ -1,0 +1,419 @@
+package dev.rollcall.agent.xds;
+
+import com.google.protobuf.ByteString;
+import dev.rollcall.agent.access.CallScope;
+import dev.rollcall.agent.grpc.CallListener;
+import dev.rollcall.agent.grpc.ServerCall;
+import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.agent.xds.Requests.RefusedException;
+import dev.rollcall.agent.xds.XdsProto.Any;
+import dev.rollcall.agent.xds.XdsProto.DiscoveryRequest;
+import dev.rollcall.agent.xds.XdsProto.DiscoveryResponse;
+import dev.rollcall.agent.xds.XdsProto.Node;
+import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.net.text.PlainText;
+import io.vertx.core.Context;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One xDS call. Each request replaces the names of its type, and only new names and changes get a response. Confined to the event
+ * loop of its connection.
+ *
+ * <p>The stream keeps what has changed, not responses, so a slow client costs no memory. A response with listeners or clusters has
+ * all of them, because clients delete the others. One with assignments has the changed ones.
+ */
+final class XdsStream implements CallListener {
+    private static final Logger LOG = LoggerFactory.getLogger(XdsStream.class);
+    private static final String WILDCARD = "*";
+    private static final int MAX_BATCH_BYTES = 256 << 10;
+    private static final int MAX_TEXT = 500;
+    private static final long RECHECK_MS = 1_000;
+
+    /** Memory of a service in the lists of all clusters that a stream has read and sent. */
+    static final int CLUSTER_BYTES = 200;
+
+    private final XdsService xds;
+    private final ServerCall call;
+    private final CallScope scope;
+    private final Context context;
+    private final Feeds feeds;
+    private final Runnable directoryListener = this::directoryChanged;
+
+    private final Map<String, Watch> watches = new HashMap<>();
+    /** Types for which the client has named a resource. For the others, no name means all. */
+    private final Set<ResourceType> named = EnumSet.noneOf(ResourceType.class);
+
+    private final Set<ResourceType> wildcards = EnumSet.noneOf(ResourceType.class);
+    private final Set<ResourceType> unsentLists = EnumSet.noneOf(ResourceType.class);
+    private final Set<Watch> unsentAssignments = new LinkedHashSet<>();
+
+    /** The services of the wildcard that the client may read; null while they are unknown. */
+    private @Nullable Map<String, Protocol> readable;
+
+    private Map<String, Protocol> sentClusters = Map.of();
+
+    private String client;
+    private String zone = "";
+    private long responses;
+    private int lastRejection;
+    private long watchBytes;
+    private long reservedBytes;
+    private long recheckTimer = -1;
+    private long resumeTimer = -1;
+    /** Whether the client has lists from an earlier stream, which this agent must not empty yet. */
+    private boolean resuming;
+
+    private boolean identified;
+    private boolean checking;
+    private boolean checkAgain;
+    private boolean sendScheduled;
+    private boolean warned;
+    private boolean closed;
+
+    XdsStream(XdsService xds, ServerCall call, CallScope scope, Context context, Feeds feeds) {
+        this.xds = xds;
+        this.call = call;
+        this.scope = scope;
+        this.context = context;
+        this.feeds = feeds;
+        this.client = call.remoteAddress();
+    }
+
+    @Override
+    public void message(byte[] message) {
+        orRefuse(() -> handle(Requests.parse(message)));
+    }
+
+    private void handle(DiscoveryRequest request) {
+        if (request.hasNode() && responses == 0) {
+            Node node = request.getNode();
+            client = text(node.getId() + " (" + node.getUserAgentName() + ")").strip() + " at " + call.remoteAddress();
+            zone = node.getLocality().getZone().length() > MAX_TEXT
+                    ? ""
+                    : node.getLocality().getZone();
+        }
+        // Only the aggregated service needs the type.
+        ResourceType type =
+                request.getTypeUrl().isEmpty() ? ResourceType.ASSIGNMENT : ResourceType.of(request.getTypeUrl());
+        if (type == null) {
+            if (!warned) {
+                LOG.warn(
+                        "xds: client {} gets no {}: only Listener, Cluster and ClusterLoadAssignment of v3 are served",
+                        client,
+                        text(request.getTypeUrl()));
+            }
+            warned = true;
+            return;
+        }
+        // Node.js repeats a rejection when it subscribes to more.
+        if (request.hasErrorDetail() && lastRejection != (type + request.getResponseNonce()).hashCode()) {
+            lastRejection = (type + request.getResponseNonce()).hashCode();
+            xds.rejected(
+                    client, type, text(request.getErrorDetail().getMessage().toStringUtf8()));
+        }
+        if (resumeTimer < 0
+                && request.getResponseNonce().isEmpty()
+                && !request.getVersionInfo().isEmpty()) {
+            resuming = true;
+            resumeTimer = context.owner().setTimer(xds.resumeMs(), id -> endResuming());
+        }
+        if (subscribe(type, request.getResourceNamesList()) || !identified) {
+            checkPermissions();
+        }
+    }
+
+    private static String text(String given) {
+        return PlainText.escape(given.length() > MAX_TEXT ? given.substring(0, MAX_TEXT) + "..." : given);
+    }
+
+    /** Replaces the names of a type. Returns whether any is new. */
+    private boolean subscribe(ResourceType type, List<String> given) {
+        Set<String> names = new HashSet<>(given);
+        if (!names.isEmpty()) {
+            named.add(type);
+        }
+        boolean added =
+                type != ResourceType.ASSIGNMENT && setWildcard(type, names.remove(WILDCARD) || !named.contains(type));
+        for (Iterator<Watch> all = watches.values().iterator(); all.hasNext(); ) {
+            Watch watch = all.next();
+            if (!names.contains(watch.name) && watch.types.remove(type) && watch.types.isEmpty()) {
+                watch.close();
+                all.remove();
+                unsentAssignments.remove(watch);
+                watchBytes -= Watch.bytes(watch.name);
+            }
+        }
+        int count = watches.size();
+        for (String name : names) {
+            if (!watches.containsKey(name)) {
+                watchBytes += Watch.bytes(name);
+                count++;
+            }
+        }
+        Requests.requireFewNames(count);
+        reserve();
+        for (String name : names) {
+            Watch watch = watches.computeIfAbsent(name, key -> new Watch(name, feeds, this::changed));
+            if (watch.types.add(type)) {
+                added = true;
+                if (type == ResourceType.ASSIGNMENT) {
+                    unsentAssignments.add(watch);
+                } else {
+                    unsentLists.add(type);
+                }
+            }
+        }
+        return added;
+    }
+
+    private boolean setWildcard(ResourceType type, boolean wanted) {
+        boolean changed = wanted ? wildcards.add(type) : wildcards.remove(type);
+        if (changed && wanted) {
+            unsentLists.add(type);
+        }
+        if (changed && type == ResourceType.CLUSTER) {
+            readable = null;
+            sentClusters = Map.of();
+            if (wanted) {
+                feeds.directory().add(directoryListener);
+            } else {
+                feeds.directory().remove(directoryListener);
+            }
+        }
+        return changed && wanted;
+    }
+
+    private @Nullable Map<String, Protocol> listed() {
+        return wildcards.contains(ResourceType.CLUSTER) ? feeds.directory().services() : null;
+    }
+
+    private void reserve() {
+        Map<String, Protocol> listed = listed();
+        int clusters = listed == null ? 0 : listed.size();
+        Requests.requireFewNames(clusters);
+        long bytes = watchBytes + (long) clusters * CLUSTER_BYTES;
+        xds.reserve(bytes - reservedBytes);
+        reservedBytes = bytes;
+    }
+
+    private void directoryChanged() {
+        if (closed) {
+            return;
+        }
+        orRefuse(() -> {
+            reserve();
+            checkPermissions();
+        });
+    }
+
+    private void orRefuse(Runnable task) {
+        try {
+            task.run();
+        } catch (RefusedException e) {
+            LOG.warn("xds: ended the stream of client {}: {}", client, e.getMessage());
+            call.close(e.status());
+        }
+    }
+
+    /** Decides which names the client gets. The earlier decisions hold while the store does not respond. */
+    private void checkPermissions() {
+        checkAgain = checking;
+        if (checking || closed) {
+            return;
+        }
+        checking = true;
+        context.owner().cancelTimer(recheckTimer);
+        List<Watch> asked = List.copyOf(watches.values());
+        Map<String, Protocol> listed = listed();
+        scope.readable(() -> Stream.concat(
+                                asked.stream().map(watch -> watch.service),
+                                listed == null ? Stream.empty() : listed.keySet().stream())
+                        .toList())
+                .onComplete(result -> {
+                    checking = false;
+                    if (closed) {
+                        return;
+                    }
+                    if (result.succeeded()) {
+                        orRefuse(() -> permit(asked, listed, result.result()));
+                    } else if (result.cause() instanceof RejectedException refusal
+                            && (refusal.status() != 503 || !identified)) {
+                        call.close(CallScope.status(refusal));
+                        return;
+                    }
+                    if (checkAgain) {
+                        checkPermissions();
+                    } else if (!scope.isOpen()) {
+                        recheckTimer = context.owner().setTimer(RECHECK_MS, id -> checkPermissions());
+                    }
+                });
+    }
+
+    private void permit(List<Watch> asked, @Nullable Map<String, Protocol> listed, Predicate<String> allowed) {
+        identified = true;
+        for (Watch watch : asked) {
+            boolean permitted = allowed.test(watch.service);
+            if (watch.setPermitted(permitted) && !permitted) {
+                scope.noteDenial(watch.service);
+            }
+        }
+        if (listed != null && wildcards.contains(ResourceType.CLUSTER)) {
+            Map<String, Protocol> some = listed;
+            if (!listed.keySet().stream().allMatch(allowed)) {
+                some = new TreeMap<>(listed);
+                some.keySet().removeIf(allowed.negate());
+            }
+            if (!some.equals(readable)) {
+                unsentLists.add(ResourceType.CLUSTER);
+            }
+            readable = some;
+        }
+        sendLater();
+    }
+
+    /** An agent that has just started may lack its own services, and one without a quorum any others. */
+    private void endResuming() {
+        if (xds.isStale()) {
+            resumeTimer = context.owner().setTimer(RECHECK_MS, id -> endResuming());
+            return;
+        }
+        resuming = false;
+        watches.values().stream().filter(watch -> !watch.hadEndpoints).forEach(this::changed);
+        sendLater();
+    }
+
+    private void changed(Watch watch) {
+        if (watch.types.contains(ResourceType.ASSIGNMENT)) {
+            unsentAssignments.add(watch);
+        }
+        if (watch.types.contains(ResourceType.CLUSTER) && watch.protocol() != watch.sentProtocol) {
+            unsentLists.add(ResourceType.CLUSTER);
+        }
+        sendLater();
+    }
+
+    /** Changes that are delivered together share a response. */
+    private void sendLater() {
+        if (!sendScheduled && (!unsentAssignments.isEmpty() || !unsentLists.isEmpty())) {
+            sendScheduled = true;
+            context.runOnContext(task -> call.onWritable(this::send));
+        }
+    }
+
+    /** Sends one response. Clusters precede their assignments, which Envoy waits for after each change of a cluster. */
+    private void send() {
+        sendScheduled = false;
+        if (!closed
+                && identified
+                && (sendList(ResourceType.CLUSTER) || sendList(ResourceType.LISTENER) || sendAssignments())) {
+            sendLater();
+        }
+    }
+
+    private boolean sendList(ResourceType type) {
+        if (!unsentLists.contains(type)) {
+            return false;
+        }
+        List<Watch> byName = watches.values().stream()
+                .filter(watch -> watch.types.contains(type))
+                .toList();
+        boolean known = !wildcards.contains(type)
+                ? byName.stream().anyMatch(Watch::isKnown)
+                : type == ResourceType.LISTENER || (readable != null && !resuming);
+        if (known) {
+            unsentLists.remove(type);
+            respond(
+                    type,
+                    type == ResourceType.CLUSTER
+                            ? clusters(byName)
+                            : byName.stream()
+                                    .map(watch -> Resources.listener(watch.name))
+                                    .toList());
+        }
+        return known;
+    }
+
+    private List<Any> clusters(List<Watch> byName) {
+        Map<String, Protocol> all = Objects.requireNonNullElse(readable, Map.of());
+        List<Any> clusters = new ArrayList<>();
+        all.forEach((name, protocol) -> {
+            clusters.add(Resources.cluster(name, protocol));
+            Watch watch = watches.get(name);
+            if (watch != null && protocol != sentClusters.get(name)) {
+                unsentAssignments.add(watch);
+            }
+        });
+        sentClusters = all;
+        for (Watch watch : byName) {
+            watch.sentProtocol = watch.protocol();
+            if (!all.containsKey(watch.name)) {
+                clusters.add(Resources.cluster(watch.name, watch.protocol()));
+            }
+        }
+        return clusters;
+    }
+
+    /** An assignment that is held back returns with its next change. */
+    private boolean sendAssignments() {
+        List<Any> batch = new ArrayList<>();
+        int bytes = 0;
+        for (Iterator<Watch> unsent = unsentAssignments.iterator(); unsent.hasNext() && bytes < MAX_BATCH_BYTES; ) {
+            Watch watch = unsent.next();
+            unsent.remove();
+            if (watch.types.contains(ResourceType.ASSIGNMENT) && watch.isKnown()) {
+                ByteString localities = watch.localities(zone);
+                watch.hadEndpoints |= !localities.isEmpty();
+                if (watch.hadEndpoints || !resuming) {
+                    Any assignment = Resources.assignment(watch.name, localities);
+                    batch.add(assignment);
+                    bytes += assignment.getSerializedSize();
+                }
+            }
+        }
+        if (!batch.isEmpty()) {
+            respond(ResourceType.ASSIGNMENT, batch);
+        }
+        return !batch.isEmpty();
+    }
+
+    private void respond(ResourceType type, List<Any> resources) {
+        String number = Long.toString(++responses);
+        xds.responded();
+        call.send(DiscoveryResponse.newBuilder()
+                .setVersionInfo(number)
+                .setNonce(number)
+                .setTypeUrl(type.url())
+                .addAllResources(resources)
+                .build()
+                .toByteArray());
+    }
+
+    /** The client still gets changes, so that a tool can send one request and read. */
+    @Override
+    public void halfClosed() {}
+
+    @Override
+    public void closed(GrpcStatus status) {
+        closed = true;
+        context.owner().cancelTimer(recheckTimer);
+        context.owner().cancelTimer(resumeTimer);
+        watches.values().forEach(Watch::close);
+        feeds.directory().remove(directoryListener);
+        xds.ended(reservedBytes);
+    }
+}

@@ -1,0 +1,124 @@
+package dev.rollcall.agent.xds;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.agent.xds.XdsProto.ClusterLoadAssignment;
+import dev.rollcall.agent.xds.XdsProto.LbEndpoint;
+import dev.rollcall.agent.xds.XdsProto.LocalityEndpoints;
+import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.Instance;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class AssignmentsTest {
+    private static Instance instance(String address, int port, String zone, int weight) {
+        return Instance.builder("web", "w", new AgentIdentity("a", 1))
+                .address(address, port)
+                .zone(zone)
+                .weight(weight)
+                .build();
+    }
+
+    private static ClusterLoadAssignment assignment(String zone, List<Instance> instances) throws IOException {
+        return ClusterLoadAssignment.parseFrom(Assignments.encode(
+                Assignments.endpoints(
+                        instances, name -> name.equals("known") ? InetAddress.getLoopbackAddress() : null),
+                zone));
+    }
+
+    /** Returns each locality as its priority, zone, weight and endpoints. */
+    private static List<String> localities(String zone, Instance... instances) throws IOException {
+        return assignment(zone, List.of(instances)).getEndpointsList().stream()
+                .map(group -> group.getPriority() + " " + group.getLocality().getZone() + " "
+                        + group.getLoadBalancingWeight().getValue() + " "
+                        + group.getLbEndpointsList().stream()
+                                .map(one -> socket(one) + "="
+                                        + one.getLoadBalancingWeight().getValue())
+                                .toList())
+                .toList();
+    }
+
+    static String socket(LbEndpoint endpoint) {
+        LbEndpoint.SocketAddress socket = endpoint.getEndpoint().getAddress().getSocketAddress();
+        return socket.getAddress() + ":" + socket.getPortValue();
+    }
+
+    @Test
+    void eachWeightIsALocality() throws IOException {
+        assertEquals(
+                List.of("0  200 [10.0.0.1:80=100, 10.0.0.3:80=100]", "0  300 [10.0.0.2:80=300]"),
+                localities(
+                        "",
+                        instance("10.0.0.1", 80, "", 100),
+                        instance("10.0.0.2", 80, "", 300),
+                        instance("10.0.0.3", 80, "", 100)));
+    }
+
+    @Test
+    void equalAddressesAreMergedAndUnusableOnesLeftOut() throws IOException {
+        assertEquals(
+                List.of("0 a 7 [127.0.0.1:80=7]", "0 a 3 [::1:80=3]"),
+                localities(
+                        "",
+                        instance("127.0.0.1", 80, "a", 1),
+                        instance("::ffff:127.0.0.1", 80, "b", 2),
+                        instance("known", 80, "c", 4),
+                        instance("0:0:0:0:0:0:0:1", 80, "a", 1),
+                        instance("::1", 80, "a", 2),
+                        instance("unknown", 80, "a", 1),
+                        instance("10.0.0.1", 0, "a", 1)));
+    }
+
+    @Test
+    void zoneKeepsItsRequestsUntilItIsTooSmall() throws IOException {
+        Instance near = instance("10.0.0.1", 80, "a", 100);
+        assertEquals(
+                List.of("0 a 10000 [10.0.0.1:80=10000]", "1 b 200 [10.0.0.2:80=200]"),
+                localities("a", near, instance("10.0.0.2", 80, "b", 200)));
+        assertEquals(
+                List.of("0 a 40000 [10.0.0.1:80=40000]", "0 b 40000 [10.0.0.2:80=40000]"),
+                localities("a", near, instance("10.0.0.2", 80, "b", 400)));
+    }
+
+    @Test
+    void randomInstancesMeetTheRulesOfAllClients() throws IOException {
+        Random random = new Random(Long.getLong("test.seed", 1));
+        List<String> zones = List.of("", "a", "b", "\ud800", "\ud801", "?");
+        List<String> addresses =
+                List.of("127.0.0.1", "::ffff:127.0.0.1", "known", "unknown", "::1", "0::1", "10.0.0.1");
+        int[] weights = {0, 1, 100, 65_535};
+        for (int round = 0; round < 500; round++) {
+            int ports = round == 0 ? 30_000 : 1 + random.nextInt(4);
+            List<Instance> instances = Stream.generate(() -> instance(
+                            addresses.get(random.nextInt(addresses.size())),
+                            random.nextInt(ports),
+                            zones.get(random.nextInt(zones.size())),
+                            weights[random.nextInt(weights.length)]))
+                    .limit(round == 0 ? 5 * ports : random.nextInt(5 * ports))
+                    .toList();
+            Set<Object> distinct = new HashSet<>();
+            long[] totals = new long[2];
+            for (LocalityEndpoints group : assignment(zones.get(random.nextInt(zones.size())), instances)
+                    .getEndpointsList()) {
+                assertTrue(group.hasLocality() && distinct.add(group.getLocality()));
+                long sum = 0;
+                for (LbEndpoint endpoint : group.getLbEndpointsList()) {
+                    assertTrue(
+                            distinct.add(socket(endpoint)) && socket(endpoint).matches("[0-9.:]+:[1-9]\\d*"));
+                    assertTrue(endpoint.getLoadBalancingWeight().getValue() > 0);
+                    sum += endpoint.getLoadBalancingWeight().getValue();
+                }
+                assertEquals(sum, group.getLoadBalancingWeight().getValue());
+                totals[group.getPriority()] += sum;
+            }
+            assertTrue(Math.max(totals[0], totals[1]) <= Integer.MAX_VALUE && (totals[0] > 0 || totals[1] == 0));
+        }
+    }
+}

@@ -1,0 +1,360 @@
+package dev.rollcall.agent.xds;
+
+import static dev.rollcall.agent.xds.ResourceType.ASSIGNMENT;
+import static dev.rollcall.agent.xds.ResourceType.CLUSTER;
+import static dev.rollcall.agent.xds.ResourceType.LISTENER;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import dev.rollcall.agent.access.TestGate;
+import dev.rollcall.agent.catalog.Catalog;
+import dev.rollcall.agent.channel.GrpcChannel;
+import dev.rollcall.agent.channel.GrpcClient;
+import dev.rollcall.agent.channel.ResponseListener;
+import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.etcd.rpc.MemoryBackend;
+import dev.rollcall.agent.grpc.ClientConnections;
+import dev.rollcall.agent.grpc.ClientMemoryLimiter;
+import dev.rollcall.agent.grpc.ConnectionLimits;
+import dev.rollcall.agent.grpc.GrpcServer;
+import dev.rollcall.agent.grpc.GrpcService;
+import dev.rollcall.agent.grpc.ReadinessGate;
+import dev.rollcall.agent.grpc.ServerTransport;
+import dev.rollcall.agent.keyvalue.EtcdKeyValue;
+import dev.rollcall.agent.xds.XdsProto.Any;
+import dev.rollcall.agent.xds.XdsProto.Cluster;
+import dev.rollcall.agent.xds.XdsProto.ClusterLoadAssignment;
+import dev.rollcall.agent.xds.XdsProto.DiscoveryRequest;
+import dev.rollcall.agent.xds.XdsProto.DiscoveryResponse;
+import dev.rollcall.agent.xds.XdsProto.ErrorDetail;
+import dev.rollcall.agent.xds.XdsProto.Listener;
+import dev.rollcall.agent.xds.XdsProto.Node;
+import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.OnDemand;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.net.SocketAddress;
+import java.io.IOException;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** The protocol on a real socket. Responses keep their order, so the next one shows that no other was sent. */
+class XdsStreamTest {
+    private static final long HOUR_MS = 3_600_000;
+    private static final XdsService.Limits PATIENT = new XdsService.Limits(64 << 20, HOUR_MS, HOUR_MS);
+
+    private final Vertx vertx = ServerTransport.vertx(new VertxOptions());
+    private final MemoryBackend backend = new MemoryBackend();
+    private final KeyValue store = new EtcdKeyValue(new EtcdClient(vertx, backend));
+    private final EndpointTable table = new EndpointTable(vertx, store);
+    private final GrpcClient grpc = new GrpcClient(1);
+    private final ClientMemoryLimiter memory = new ClientMemoryLimiter(vertx, ClientMemoryLimiter.Limits.DEFAULT, 1);
+    private Endpoint endpoint = new Endpoint("127.0.0.1", 1);
+
+    @AfterEach
+    void close() {
+        grpc.close();
+        Await.value(vertx.close());
+    }
+
+    private XdsService listen(XdsService.Limits limits) {
+        XdsService xds = new XdsService(
+                vertx, table, new Catalog(vertx, table, false, 10_000), TestGate.of(vertx, backend), limits);
+        ReadinessGate gate = new ReadinessGate();
+        gate.open(new GrpcService(xds, 2 << 20, new GrpcStatus(GrpcStatus.RESOURCE_EXHAUSTED, "overloaded")));
+        GrpcServer server = Await.value(GrpcServer.listen(
+                vertx,
+                new GrpcServer.Config(
+                        List.of(SocketAddress.inetSocketAddress(0, "127.0.0.1")), 1, ConnectionLimits.DEFAULT, null),
+                new ClientConnections(100, memory),
+                gate,
+                request -> request.response().end()));
+        endpoint = new Endpoint("127.0.0.1", server.addresses().get(0).port());
+        return xds;
+    }
+
+    private XdsService start(XdsService.Limits limits) {
+        table.start();
+        Await.value(table.ready());
+        return listen(limits);
+    }
+
+    private static Instance.Builder instance(String service, int port) {
+        return Instance.builder(service, "i" + port, new AgentIdentity("a", 1)).address("127.0.0.1", port);
+    }
+
+    private void put(Instance.Builder builder) {
+        Instance instance = builder.build();
+        write(
+                instance.service(),
+                new KeyValue.Put(
+                        InstanceRecord.instanceKey(instance.service(), instance.id()),
+                        InstanceRecord.encode(instance).encode(),
+                        0));
+    }
+
+    private void delete(String service, int port) {
+        write(service, new KeyValue.Delete(InstanceRecord.instanceKey(service, "i" + port)));
+    }
+
+    private void write(String service, KeyValue.Op op) {
+        long revision =
+                Await.value(store.txn(List.of(), List.of(op), List.of())).revision();
+        if (table.ready().succeeded()) {
+            Await.value(table.awaitRevision(service, revision, 30_000));
+        }
+    }
+
+    private final class Client implements ResponseListener {
+        private final BlockingQueue<Object> received = new LinkedBlockingQueue<>();
+        private final GrpcChannel channel;
+        private final GrpcChannel.Stream stream;
+        private String nonce = "";
+
+        Client() {
+            this(grpc.connect(endpoint).join());
+        }
+
+        Client(GrpcChannel channel) {
+            this.channel = channel;
+            this.stream = CompletableFuture.supplyAsync(() -> channel.open("/any/Stream", this), channel.eventLoop())
+                    .join();
+        }
+
+        @Override
+        public void onMessage(ByteBuf message) {
+            received.add(ByteBufUtil.getBytes(message));
+        }
+
+        @Override
+        public void onClose(@Nullable String error) {
+            received.add("ended: " + error);
+        }
+
+        DiscoveryRequest.Builder request(ResourceType type, String... names) {
+            return DiscoveryRequest.newBuilder()
+                    .setTypeUrl(type.url())
+                    .setResponseNonce(nonce)
+                    .addAllResourceNames(List.of(names));
+        }
+
+        Client ask(ResourceType type, String... names) {
+            return send(request(type, names).build().toByteArray());
+        }
+
+        Client send(byte[] message) {
+            channel.eventLoop().execute(() -> stream.send(message));
+            return this;
+        }
+
+        /** Returns the next response as text: assignments with their ports, clusters with a plus if they are not HTTP/1.1. */
+        String next() throws Exception {
+            Object next = Objects.requireNonNull(received.poll(60, TimeUnit.SECONDS), "no response");
+            if (!(next instanceof byte[] bytes)) {
+                return next.toString();
+            }
+            DiscoveryResponse response = DiscoveryResponse.parseFrom(bytes);
+            nonce = response.getNonce();
+            ResourceType type = Objects.requireNonNull(ResourceType.of(response.getTypeUrl()));
+            Set<String> resources = new TreeSet<>();
+            for (Any any : response.getResourcesList()) {
+                assertTrue(resources.add(describe(type, any.getValue())));
+            }
+            return type + " " + String.join(" ", resources);
+        }
+
+        private static String describe(ResourceType type, ByteString value) throws IOException {
+            if (type == LISTENER) {
+                return Listener.parseFrom(value).getName();
+            }
+            if (type == CLUSTER) {
+                Cluster cluster = Cluster.parseFrom(value);
+                return cluster.getName() + "+".repeat(cluster.getTypedExtensionProtocolOptionsCount());
+            }
+            ClusterLoadAssignment assignment = ClusterLoadAssignment.parseFrom(value);
+            return assignment.getClusterName()
+                    + assignment.getEndpointsList().stream()
+                            .flatMap(group -> group.getLbEndpointsList().stream())
+                            .map(one -> AssignmentsTest.socket(one).replace("127.0.0.1:", ""))
+                            .toList();
+        }
+    }
+
+    @Test
+    void respondsToNewNamesAndChangesOnly() throws Exception {
+        put(instance("web", 1));
+        put(instance("db", 2));
+        XdsService xds = start(PATIENT);
+        Client client = new Client();
+        assertEquals("ASSIGNMENT web[1]", client.ask(ASSIGNMENT, "web").next());
+        client.ask(ASSIGNMENT, "web");
+        put(instance("web", 1).meta(Map.of("of", "no interest")));
+        assertEquals("ASSIGNMENT db[2]", client.ask(ASSIGNMENT, "web", "db").next());
+        put(instance("web", 1).status(Status.DRAINING));
+        assertEquals("ASSIGNMENT web[]", client.next());
+
+        assertEquals("ASSIGNMENT unknown[]", client.ask(ASSIGNMENT, "unknown").next());
+        put(instance("db", 3));
+        assertEquals("ASSIGNMENT db[2, 3]", client.ask(ASSIGNMENT, "db").next());
+
+        client.channel.close();
+        Await.until("the stream has left nothing", () -> xds.streams() == 0 && xds.bytes() == 0);
+    }
+
+    @Test
+    void listsOfListenersAndClustersAreComplete() throws Exception {
+        put(instance("web", 1).address("localhost", 1).meta(Map.of("protocol", "grpc")));
+        start(PATIENT);
+        Client client = new Client();
+        assertEquals("LISTENER Web:8080", client.ask(LISTENER, "Web:8080").next());
+        assertEquals(
+                "LISTENER Web:8080 other",
+                client.ask(LISTENER, "Web:8080", "other").next());
+        assertEquals("CLUSTER Web:8080+", client.ask(CLUSTER, "Web:8080").next());
+        assertEquals(
+                "ASSIGNMENT Web:8080[1]",
+                client.ask(CLUSTER).ask(ASSIGNMENT, "Web:8080").next());
+        assertEquals("LISTENER ", new Client().ask(LISTENER).next());
+    }
+
+    @Test
+    void sendsNothingBeforeTheTableIsLoaded() throws Exception {
+        put(instance("web", 1));
+        XdsService xds = listen(PATIENT);
+        Client named = new Client().ask(ASSIGNMENT, "web");
+        Client all = new Client().ask(CLUSTER);
+        Await.until("both have subscribed", () -> xds.streams() == 2 && xds.bytes() > 0);
+        table.start();
+        assertEquals("ASSIGNMENT web[1]", named.next());
+        assertEquals("CLUSTER web", all.next());
+    }
+
+    @Test
+    void changedClusterIsFollowedByItsAssignmentAndOutlastsItsInstances() throws Exception {
+        put(instance("web", 1));
+        start(PATIENT);
+        Client client = new Client();
+        assertEquals("CLUSTER web", client.ask(CLUSTER).next());
+        assertEquals(
+                "ASSIGNMENT web[1]", client.ask(CLUSTER).ask(ASSIGNMENT, "web").next());
+        put(instance("web", 1).meta(Map.of("protocol", "http2")));
+        String next = client.next();
+        assertEquals("CLUSTER web+", next.startsWith("CLUSTER") ? next : client.next());
+        do {
+            next = client.next();
+            delete("web", 1);
+        } while (next.equals("ASSIGNMENT web[1]"));
+        assertEquals("ASSIGNMENT web[]", next);
+        put(instance("db", 2));
+        assertEquals("CLUSTER db web+", client.next());
+    }
+
+    @Test
+    void agentThatHoldsSingleServicesListsAllAndDropsEmptyOnes() throws Exception {
+        put(instance("web", 1));
+        table.onDemand(new OnDemand(() -> true, true, Set.of(), null));
+        start(new XdsService.Limits(1 << 20, HOUR_MS, 1));
+        Client client = new Client();
+        assertEquals("CLUSTER web", client.ask(CLUSTER, "*").next());
+        assertEquals("ASSIGNMENT web[1]", client.ask(ASSIGNMENT, "web").next());
+        assertEquals("ASSIGNMENT none[]", client.ask(ASSIGNMENT, "none").next());
+        delete("web", 1);
+        assertEquals("CLUSTER ", client.next());
+        assertFalse(table.holdsAll());
+    }
+
+    @Test
+    void clientThatReconnectsKeepsItsListsForAWhile() throws Exception {
+        put(instance("web", 1));
+        start(PATIENT);
+        Client client = new Client();
+        client.send(client.request(CLUSTER).setVersionInfo("7").build().toByteArray());
+        assertEquals("ASSIGNMENT web[1]", client.ask(ASSIGNMENT, "web", "own").next());
+        put(instance("own", 2));
+        assertEquals("ASSIGNMENT own[2]", client.next());
+        delete("own", 2);
+        assertEquals("ASSIGNMENT own[]", client.next());
+
+        listen(new XdsService.Limits(1 << 20, 50, HOUR_MS));
+        Client later = new Client();
+        later.send(later.request(ASSIGNMENT, "own").setVersionInfo("7").build().toByteArray());
+        assertEquals("ASSIGNMENT own[]", later.next());
+    }
+
+    @Test
+    void rejectionIsCountedOnceAndNotAnswered() throws Exception {
+        XdsService xds = start(PATIENT);
+        Client client = new Client();
+        client.send(client.request(ASSIGNMENT, "web")
+                        .setNode(Node.newBuilder().setId("gw\n1"))
+                        .build()
+                        .toByteArray())
+                .next();
+        DiscoveryRequest.Builder nack = client.request(ASSIGNMENT, "web")
+                .setErrorDetail(ErrorDetail.newBuilder().setMessage(ByteString.copyFromUtf8("wrong")));
+        client.send(nack.build().toByteArray());
+        assertEquals(
+                "ASSIGNMENT db[]",
+                client.send(nack.addResourceNames("db").build().toByteArray()).next());
+        assertEquals(1, xds.rejections());
+        String last = xds.describe(true).getJsonObject("lastRejection").toString();
+        assertTrue(last.contains("wrong") && last.contains("ClusterLoadAssignment") && last.contains("gw\\\\n1"), last);
+        assertFalse(xds.describe(false).containsKey("lastRejection"));
+    }
+
+    @Test
+    void refusesWhatIsBeyondItsLimits() throws Exception {
+        XdsService xds = start(new XdsService.Limits(100_000, HOUR_MS, HOUR_MS));
+        String[] tooMany = Collections.nCopies(Requests.MAX_NAMES + 1, "a").toArray(String[]::new);
+        assertTrue(new Client().ask(ASSIGNMENT, tooMany).next().contains("at most 20000 services"));
+        for (int count : new int[] {200, 1_000}) {
+            String[] names = IntStream.range(0, count).mapToObj(i -> "s" + i).toArray(String[]::new);
+            assertTrue(new Client().ask(ASSIGNMENT, names).next().contains("more memory"));
+        }
+        assertTrue(new Client().ask(ASSIGNMENT, "a".repeat(513)).next().contains("1 to 512 characters"));
+        assertTrue(new Client().send(new byte[] {-1}).next().contains("no DiscoveryRequest"));
+        Await.until("the streams have left nothing", () -> xds.streams() == 0 && xds.bytes() == 0);
+    }
+
+    @Test
+    void clientThatDoesNotReadGetsNoQueue() throws Exception {
+        String zone = "z".repeat(60);
+        for (int port = 1; port <= 1_000; port++) {
+            put(instance("web", port).zone(zone).weight(port));
+        }
+        XdsService xds = start(PATIENT);
+        new Client(grpc.connectWithFixedWindow(endpoint, 1_000).join()).ask(ASSIGNMENT, "web");
+        Await.until("the first response waits", () -> xds.responses() == 1);
+        Client reader = new Client();
+        reader.ask(ASSIGNMENT, "web").next();
+        for (int port = 1; port <= 5; port++) {
+            delete("web", port);
+            assertTrue(reader.next().startsWith("ASSIGNMENT web["));
+        }
+        assertEquals(1 + 1 + 5, xds.responses());
+    }
+}
