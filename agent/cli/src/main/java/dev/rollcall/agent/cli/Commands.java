@@ -45,6 +45,7 @@ import picocli.CommandLine.Model.OptionSpec;
             SetCommand.class,
             RunCommand.class,
             TemplateCommand.class,
+            XdsCommand.class,
             ReloadCommand.class,
             AgentsCommand.class,
             MembersCommand.class,

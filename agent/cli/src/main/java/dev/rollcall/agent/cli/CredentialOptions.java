@@ -43,9 +43,10 @@ final class CredentialOptions {
     /** Returns null if there is none. It takes precedence over a user, whose variable may be meant for etcdctl. */
     @Nullable
     String token() {
-        if (token == null) {
-            return null;
-        }
+        return token == null ? null : requireToken(token);
+    }
+
+    static String requireToken(String token) {
         if (!token.strip().matches("[!-~]+")) {
             throw new IllegalArgumentException("--token is not one word: use the output of 'rollcall token create'");
         }

@@ -4,8 +4,11 @@ import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.agent.tls.TlsSettings;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -47,12 +50,34 @@ final class TlsOptions {
                 .toList();
     }
 
-    /** Reads the files; null if no option is given. */
-    @Nullable
-    TlsCredentials credentials() {
+    /** Returns the absolute paths of the given files by the names of their options, for another program. */
+    Map<String, String> paths() {
+        requireKeyPair();
+        if (skipVerification) {
+            throw new IllegalArgumentException(
+                    "xDS clients always verify the agent: use --cacert instead of --insecure-skip-tls-verify");
+        }
+        Map<String, String> paths = new TreeMap<>();
+        if (ca != null) {
+            paths.put("cacert", ca);
+        }
+        if (certificate != null && key != null) {
+            paths.putAll(Map.of("cert", certificate, "key", key));
+        }
+        paths.replaceAll((option, file) -> Path.of(file).toAbsolutePath().toString());
+        return paths;
+    }
+
+    private void requireKeyPair() {
         if ((certificate == null) != (key == null)) {
             throw new CommandException("--cert and --key need each other");
         }
+    }
+
+    /** Reads the files; null if no option is given. */
+    @Nullable
+    TlsCredentials credentials() {
+        requireKeyPair();
         if (ca == null && certificate == null && !skipVerification) {
             return null;
         }

@@ -2,6 +2,7 @@ package dev.rollcall.agent.cli.doctor;
 
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.storage.api.EtcdError;
+import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param version the {@linkplain Builds build} of Rollcall, or the version of etcd after {@link #ETCD}; empty if it is neither
  * @param metrics empty if the agent does not serve them at this port
  * @param clock null if unknown
+ * @param xds that field of {@code /v1/agent}; null if the agent has had no xDS client
  */
 record AgentReport(
         @Nullable Failure failure,
@@ -23,14 +25,15 @@ record AgentReport(
         String version,
         MetricSamples metrics,
         @Nullable ClockOffset clock,
-        List<CheckOutcome.Finding> refusals) {
+        List<CheckOutcome.Finding> refusals,
+        @Nullable JsonObject xds) {
     AgentReport(
             @Nullable Failure failure,
             @Nullable Unready unready,
             String version,
             MetricSamples metrics,
             @Nullable ClockOffset clock) {
-        this(failure, unready, version, metrics, clock, List.of());
+        this(failure, unready, version, metrics, clock, List.of(), null);
     }
 
     static final String ETCD = "etcd ";

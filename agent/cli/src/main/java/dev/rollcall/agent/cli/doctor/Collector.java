@@ -234,13 +234,15 @@ final class Collector {
                     : ClockOffset.of(metrics.dateMs(), requestedMs, System.currentTimeMillis());
             MetricSamples samples = metrics.ok() ? MetricSamples.parse(metrics.body()) : MetricSamples.NONE;
             AgentReport.Unready unready = unready(endpoint, leader);
+            AgentApi.Response self = api.get(endpoint, "/v1/agent");
             return new AgentReport(
                     null,
                     unready == null && leader ? withoutServices(endpoint, samples) : unready,
                     Builds.name(api.get(endpoint, "/version"), samples),
                     samples,
                     clock,
-                    refusals(endpoint));
+                    refusals(self),
+                    xds(self));
         } catch (IOException e) {
             return unreachable(endpoint, e);
         }
@@ -268,8 +270,7 @@ final class Collector {
     }
 
     /** Returns the services that an agent could not register. Each problem lacks its subject. */
-    private List<CheckOutcome.Finding> refusals(Endpoint endpoint) throws IOException {
-        AgentApi.Response response = api.get(endpoint, "/v1/agent");
+    private static List<CheckOutcome.Finding> refusals(AgentApi.Response response) {
         if (response.status() == 401) {
             return List.of(new CheckOutcome.Finding(
                     "shows its services to users only, so they were not examined",
@@ -288,6 +289,14 @@ final class Collector {
                     .toList();
         } catch (DecodeException | ClassCastException otherProgram) {
             return List.of();
+        }
+    }
+
+    private static @Nullable JsonObject xds(AgentApi.Response response) {
+        try {
+            return response.ok() ? new JsonObject(response.body()).getJsonObject("xds") : null;
+        } catch (DecodeException | ClassCastException otherProgram) {
+            return null;
         }
     }
 

@@ -56,7 +56,11 @@ public record Diagnosis(List<CheckOutcome> checks, Set<Endpoint> agents) {
         return (report.members().isEmpty() && report.agents().values().stream().noneMatch(AgentReport::isRollcall))
                         || report.agents().isEmpty()
                 ? List.of(agents)
-                : Stream.concat(Stream.of(agents), CHECKS.stream().map(check -> check.apply(report)))
+                : Stream.of(
+                                Stream.of(agents),
+                                CHECKS.stream().map(check -> check.apply(report)),
+                                XdsChecks.xds(report).stream())
+                        .flatMap(Function.identity())
                         .toList();
     }
 

@@ -170,6 +170,41 @@ class DiagnosisTest {
         assertEquals(problem, checks.get(0).findings().get(0).problem());
     }
 
+    @ParameterizedTest
+    @CsvSource({"59, 1", "61, 0"})
+    void recentRejectionOfAnXdsClientIsProblem(int minutes, int findings) {
+        JsonObject last = JsonObject.of(
+                "time",
+                NOW.minus(Duration.ofMinutes(minutes)).toString(),
+                "client",
+                "gw",
+                "type",
+                "Cluster",
+                "message",
+                "wrong");
+        AgentReport report = new AgentReport(
+                null,
+                null,
+                "",
+                MetricSamples.NONE,
+                null,
+                List.of(),
+                JsonObject.of("streams", 1, "rejections", 2, "lastRejection", last));
+        CheckOutcome check = XdsChecks.xds(new ClusterReport(
+                        NOW,
+                        List.of(NOWHERE),
+                        Map.of(NOWHERE, report),
+                        Map.of(),
+                        List.of(),
+                        Map.of(),
+                        List.of(),
+                        List.of(),
+                        List.of()))
+                .orElseThrow();
+        assertEquals(findings, check.findings().size());
+        check.findings().forEach(finding -> assertContains("gw a Cluster: wrong", finding.problem()));
+    }
+
     @Test
     void listsMemberWithTwoAddressesOnce() {
         MetricSamples samples = MetricSamples.parse("etcd_server_id{server_id=\"a1\"} 1\n");

@@ -1,0 +1,311 @@
+package dev.rollcall.agent.cli;
+
+import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.net.Authority;
+import dev.rollcall.net.text.HostNames;
+import io.netty.util.NetUtil;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "xds",
+        description = "Prints the files with which Envoy and gRPC find services.",
+        subcommands = XdsCommand.Bootstrap.class,
+        footer = {"", "Example: rollcall xds bootstrap envoy > envoy.json"})
+final class XdsCommand implements Runnable {
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Override
+    public void run() {
+        throw new ParameterException(spec.commandLine(), "Missing subcommand: bootstrap");
+    }
+
+    @Command(
+            name = "bootstrap",
+            description = "Prints the bootstrap file of an xDS client, as JSON. It needs no running agent.",
+            subcommands = {Envoy.class, Grpc.class},
+            footer = {"", "Example: rollcall xds bootstrap grpc --zone eu-1 > xds.json"})
+    static final class Bootstrap implements Runnable {
+        @Spec
+        private CommandSpec spec = CommandSpec.create();
+
+        @Override
+        public void run() {
+            throw new ParameterException(spec.commandLine(), "Missing subcommand: envoy or grpc");
+        }
+    }
+
+    /** The options of both clients. */
+    @Command
+    abstract static class Client implements Runnable {
+        @Spec
+        CommandSpec spec = CommandSpec.create();
+
+        @Option(
+                names = "--endpoints",
+                paramLabel = "URL,..",
+                description =
+                        "agents, as the client reaches them (default: $ROLLCALL_ENDPOINTS, else $ETCDCTL_ENDPOINTS, else ${DEFAULT-VALUE})")
+        private String endpoints = Commands.DEFAULT_ENDPOINT;
+
+        @Option(
+                names = "--zone",
+                paramLabel = "ZONE",
+                description = "zone of the client, whose instances it prefers (default: none)")
+        private String zone = "";
+
+        @Option(
+                names = "--id",
+                paramLabel = "NAME",
+                description = "name of the client in the agent's log (default: envoy or grpc)")
+        private String id = "";
+
+        @Mixin
+        private TlsOptions tls = new TlsOptions();
+
+        /** @param files the paths of {@link TlsOptions#paths} */
+        abstract JsonObject bootstrap(List<Endpoint> agents, Map<String, String> files);
+
+        @Override
+        public final void run() {
+            try {
+                List<Endpoint> agents = tls.parse(endpoints);
+                JsonObject node = new JsonObject()
+                        .put("id", id.isEmpty() ? spec.name() : id)
+                        .put("cluster", spec.name());
+                if (!zone.isEmpty()) {
+                    node.put("locality", JsonObject.of("zone", zone));
+                }
+                Map<String, String> files = tls.paths();
+                if (!files.isEmpty() && !agents.stream().allMatch(Endpoint::tls)) {
+                    throw new IllegalArgumentException("certificates need --endpoints that begin with https://");
+                }
+                spec.commandLine()
+                        .getOut()
+                        .println(JsonObject.of("node", node)
+                                .mergeIn(bootstrap(agents, files))
+                                .encodePrettily());
+            } catch (IllegalArgumentException e) {
+                throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
+            }
+        }
+
+        final void warn(String text) {
+            spec.commandLine().getErr().println("rollcall: " + text);
+        }
+    }
+
+    @Command(
+            name = "grpc",
+            description = "Prints the file with which gRPC for Java, Go, C-core and Node.js resolves xds:///SERVICE.",
+            footer = {"", "Example: rollcall xds bootstrap grpc > xds.json; export GRPC_XDS_BOOTSTRAP=$PWD/xds.json"})
+    static final class Grpc extends Client {
+        private static final Map<String, String> FIELDS =
+                Map.of("cacert", "ca_certificate_file", "cert", "certificate_file", "key", "private_key_file");
+
+        @Override
+        JsonObject bootstrap(List<Endpoint> agents, Map<String, String> files) {
+            JsonObject config = new JsonObject();
+            files.forEach((option, path) -> config.put(FIELDS.get(option), path));
+            if (!files.isEmpty()) {
+                warn("gRPC-Java ignores these certificates: it uses the trust store of its JVM, and sends none");
+            }
+            JsonArray servers = new JsonArray();
+            for (Endpoint agent : agents) {
+                JsonObject credentials = agent.tls()
+                        ? JsonObject.of("type", "tls", "config", config)
+                        : JsonObject.of("type", "insecure");
+                servers.add(JsonObject.of(
+                        "server_uri", agent.authority(),
+                        "channel_creds", JsonArray.of(credentials),
+                        "server_features", JsonArray.of("xds_v3")));
+            }
+            return JsonObject.of("xds_servers", servers);
+        }
+    }
+
+    @Command(
+            name = "envoy",
+            description =
+                    "Prints a configuration with which Envoy forwards each request to the service in its Host header.",
+            footer = {
+                "",
+                "Example: rollcall xds bootstrap envoy --listen 127.0.0.1:8000 > envoy.json; envoy -c envoy.json"
+            })
+    static final class Envoy extends Client {
+        private static final String TYPES = "type.googleapis.com/envoy.extensions.filters.";
+        private static final int MAX_BACKOFF_MS = 3_000;
+        private static final int MAX_RESPONSE_BYTES = 64 << 20;
+        private static final Map<String, String> FIELDS =
+                Map.of("cacert", "root_certs", "cert", "cert_chain", "key", "private_key");
+
+        @Option(
+                names = "--listen",
+                paramLabel = "IP:PORT",
+                description = "where Envoy accepts requests (default: ${DEFAULT-VALUE})")
+        private String listen = "127.0.0.1:8000";
+
+        @Option(
+                names = "--admin",
+                paramLabel = "IP:PORT",
+                description = "where Envoy serves its state (default: nowhere)")
+        private @Nullable String admin;
+
+        @Option(
+                names = "--service",
+                paramLabel = "NAME,..",
+                split = ",",
+                hideParamSyntax = true,
+                description =
+                        "only these services, as static clusters; NAME=http2 or NAME=grpc for those that need HTTP/2 (default: all services)")
+        private List<String> services = new ArrayList<>();
+
+        @Option(
+                names = "--token",
+                paramLabel = "TOKEN",
+                description =
+                        "for agents with --require-read-permission; the file contains it (default: $ROLLCALL_TOKEN)")
+        private @Nullable String token;
+
+        @Override
+        JsonObject bootstrap(List<Endpoint> agents, Map<String, String> files) {
+            if (agents.size() > 1) {
+                warn("Envoy uses one agent: " + agents.get(0));
+            }
+            JsonObject dynamic = JsonObject.of(
+                    "ads_config",
+                    JsonObject.of(
+                            "api_type",
+                            "GRPC",
+                            "set_node_on_first_message_only",
+                            true,
+                            "grpc_services",
+                            JsonArray.of(agent(agents.get(0), files))));
+            JsonObject fixed = JsonObject.of("listeners", JsonArray.of(listener()));
+            if (services.isEmpty()) {
+                dynamic.put("cds_config", fromAgent());
+            } else {
+                fixed.put("clusters", clusters());
+            }
+            JsonObject bootstrap = JsonObject.of("dynamic_resources", dynamic, "static_resources", fixed);
+            return admin == null
+                    ? bootstrap
+                    : bootstrap.put("admin", JsonObject.of("address", address("--admin", admin)));
+        }
+
+        /** With envoy_grpc the agent would be a cluster, which a request could name in its Host header. */
+        private JsonObject agent(Endpoint agent, Map<String, String> files) {
+            JsonObject client = JsonObject.of("target_uri", agent.authority(), "stat_prefix", "xds");
+            client.put(
+                    "channel_args",
+                    JsonObject.of(
+                            "args",
+                            JsonObject.of(
+                                    "grpc.max_reconnect_backoff_ms", JsonObject.of("int_value", MAX_BACKOFF_MS),
+                                    "grpc.max_receive_message_length",
+                                            JsonObject.of("int_value", MAX_RESPONSE_BYTES))));
+            if (agent.tls()) {
+                JsonObject tls = new JsonObject();
+                files.forEach((option, path) -> tls.put(FIELDS.get(option), JsonObject.of("filename", path)));
+                client.put("channel_credentials", JsonObject.of("ssl_credentials", tls));
+            }
+            JsonObject service = JsonObject.of("google_grpc", client);
+            if (token != null) {
+                service.put(
+                        "initial_metadata",
+                        JsonArray.of(JsonObject.of(
+                                "key", "authorization", "value", "Bearer " + CredentialOptions.requireToken(token))));
+                warn("the file contains a token: let only Envoy read it");
+            }
+            return service;
+        }
+
+        private static JsonObject fromAgent() {
+            return JsonObject.of("ads", new JsonObject());
+        }
+
+        private JsonArray clusters() {
+            List<String> names = new ArrayList<>();
+            JsonArray clusters = new JsonArray();
+            for (String service : services) {
+                String name = service.replaceFirst("=(http2|grpc)$", "");
+                if (!HostNames.isLabel(name) || names.contains(name)) {
+                    throw new IllegalArgumentException(
+                            names.contains(name)
+                                    ? "--service names " + name + " twice"
+                                    : HostNames.noLabel("--service", name));
+                }
+                names.add(name);
+                JsonObject cluster = JsonObject.of(
+                        "name", name, "type", "EDS", "eds_cluster_config", JsonObject.of("eds_config", fromAgent()));
+                if (!name.equals(service)) {
+                    String options = "envoy.extensions.upstreams.http.v3.HttpProtocolOptions";
+                    cluster.put(
+                            "typed_extension_protocol_options",
+                            JsonObject.of(
+                                    options,
+                                    JsonObject.of(
+                                            "@type",
+                                            "type.googleapis.com/" + options,
+                                            "explicit_http_config",
+                                            JsonObject.of("http2_protocol_options", new JsonObject()))));
+                }
+                clusters.add(cluster);
+            }
+            return clusters;
+        }
+
+        private JsonObject listener() {
+            // Envoy's default timeout would end each stream after 15 s.
+            JsonObject route = JsonObject.of(
+                    "match",
+                    JsonObject.of("prefix", "/"),
+                    "route",
+                    JsonObject.of("cluster_header", ":authority", "timeout", "0s"));
+            JsonObject host = JsonObject.of("name", "all", "domains", JsonArray.of("*"), "routes", JsonArray.of(route));
+            JsonObject router = JsonObject.of(
+                    "name", "router", "typed_config", JsonObject.of("@type", TYPES + "http.router.v3.Router"));
+            JsonObject manager = JsonObject.of(
+                    "@type",
+                    TYPES + "network.http_connection_manager.v3.HttpConnectionManager",
+                    "stat_prefix",
+                    "gateway",
+                    "strip_any_host_port",
+                    true,
+                    "route_config",
+                    JsonObject.of("virtual_hosts", JsonArray.of(host)),
+                    "http_filters",
+                    JsonArray.of(router));
+            JsonObject filter = JsonObject.of("name", "http", "typed_config", manager);
+            return JsonObject.of(
+                    "name", "gateway",
+                    "address", address("--listen", listen),
+                    "filter_chains", JsonArray.of(JsonObject.of("filters", JsonArray.of(filter))));
+        }
+
+        private static JsonObject address(String option, String text) {
+            try {
+                Authority address = Authority.parse(text).requirePort();
+                if (NetUtil.createByteArrayFromIpAddressString(address.host()) == null) {
+                    throw new IllegalArgumentException("Envoy needs an IP address");
+                }
+                return JsonObject.of(
+                        "socket_address", JsonObject.of("address", address.host(), "port_value", address.port()));
+            } catch (IllegalArgumentException e) {
+                throw new IllegalArgumentException(
+                        option + " '" + text + "' is not like 127.0.0.1:8000: " + e.getMessage(), e);
+            }
+        }
+    }
+}
