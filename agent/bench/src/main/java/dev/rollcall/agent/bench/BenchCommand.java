@@ -29,6 +29,7 @@ import picocli.CommandLine.Option;
             DnsCommand.class,
             CatalogCommand.class,
             DiscoveryCommand.class,
+            EnvoyCommand.class,
             PermissionsCommand.class,
             AgentsCommand.class,
             SidecarCommand.class

@@ -11,7 +11,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "discovery",
         description =
-                "Measures how an agent notifies many subscribers of a change, by event streams and by blocking"
+                "Measures how an agent notifies many subscribers of a change, by event streams, xDS and blocking"
                         + " queries of Consul's API. With --consul, compares registrations, notifications and lookups with Consul instead.",
         footer = {
             "",

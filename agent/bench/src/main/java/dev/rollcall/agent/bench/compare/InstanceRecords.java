@@ -12,6 +12,9 @@ import java.util.List;
 
 /** Puts of instance records, in the JSON that agents write for the instances that they register. */
 final class InstanceRecords {
+    /** Precedes the number of a {@link #change}, which ends with an x. */
+    static final String CHANGE = "change-";
+
     private InstanceRecords() {}
 
     static String key(String service, String id) {
@@ -40,8 +43,10 @@ final class InstanceRecords {
 
     /** Writes a change to the only instance of a service, and waits for the response. */
     static void change(GrpcChannel writer, String service, int change) throws InterruptedException {
-        JsonObject meta = new JsonObject().put("change", Integer.toString(change));
-        PutRequest.Builder put = put(service, service + "-1", "10.0.0.1", "", List.of(), meta);
+        // xDS has no metadata, and Consul's API no zone.
+        String number = CHANGE + change + "x";
+        PutRequest.Builder put =
+                put(service, service + "-1", "10.0.0.1", number, List.of(), JsonObject.of("change", number));
         Calls.call(writer, EtcdMethod.PUT, put.build(), PutResponse.parser());
     }
 

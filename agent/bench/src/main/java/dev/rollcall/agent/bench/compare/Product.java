@@ -27,6 +27,11 @@ record Product(String name, List<String> command) {
         return new Product("Consul", List.of(executable(program, "--consul"), "agent"));
     }
 
+    static Product envoy(Path program) {
+        return new Product(
+                "Envoy", List.of(executable(program, "--envoy"), "--concurrency", "1", "--disable-hot-restart"));
+    }
+
     static Product rollcall(Path launcher) {
         return new Product(ROLLCALL, List.of(executable(launcher, "--rollcall"), "agent"));
     }

@@ -55,14 +55,20 @@ public final class SubscriberBenchmark implements AutoCloseable {
         double perInstance = (liveHeapBytes() - emptyHeap) / instances;
         Endpoint endpoint = agent.endpoints().get(0);
         StringBuilder rows = new StringBuilder("""
-                | Subscribers | Change until the last one has it, p50 ms | p99 ms | Agent's CPU per change, ms | per subscriber, us |
-                |---|---|---|---|---|
+                | Subscribers | Change until the last one has it, p50 ms | p99 ms | Agent's CPU per change, ms | per subscriber, us | Heap per subscriber, KiB |
+                |---|---|---|---|---|---|
                 """);
+        // The first kind would otherwise also warm up the code that all of them share.
+        try (Subscribers first = new Subscribers(endpoint, WATCHED, Subscribers.Kind.BLOCKING_QUERIES, 1)) {
+            measure(writer, first, WARM_UP);
+        }
         for (Subscribers.Kind kind : Subscribers.Kind.values()) {
             log.accept(subscribers + " " + kind.text());
+            double heap = liveHeapBytes();
             try (Subscribers all = new Subscribers(endpoint, WATCHED, kind, subscribers)) {
                 measure(writer, all, WARM_UP);
-                String row = row(subscribers + " " + kind.text(), subscribers, measure(writer, all, changes));
+                Result result = measure(writer, all, changes);
+                String row = row(subscribers + " " + kind.text(), subscribers, result, liveHeapBytes() - heap);
                 log.accept(row.trim());
                 rows.append(row);
             }
@@ -77,7 +83,7 @@ public final class SubscriberBenchmark implements AutoCloseable {
             }
             rows.append(String.format(
                     Locale.ROOT,
-                    "| 0, with %d blocking queries for another service | - | - | %.2f | - |%n",
+                    "| 0, with %d blocking queries for another service | - | - | %.2f | - | - |%n",
                     subscribers,
                     (agent.cpuUs() - cpuUs) / changes / 1_000));
         } finally {
@@ -86,15 +92,16 @@ public final class SubscriberBenchmark implements AutoCloseable {
         return rows + String.format(Locale.ROOT, "%nHeap in use per instance: %.0f bytes%n", perInstance);
     }
 
-    private static String row(String name, int subscribers, Result result) {
+    private static String row(String name, int subscribers, Result result, double heapBytes) {
         return String.format(
                 Locale.ROOT,
-                "| %s | %.1f | %.1f | %.2f | %.1f |%n",
+                "| %s | %.1f | %.1f | %.2f | %.1f | %.1f |%n",
                 name,
                 result.sortedMs()[result.sortedMs().length / 2],
                 result.sortedMs()[result.sortedMs().length * 99 / 100],
                 result.cpuUs() / 1_000,
-                result.cpuUs() / subscribers);
+                result.cpuUs() / subscribers,
+                heapBytes / subscribers / 1_024);
     }
 
     /** @param cpuUs processor time per change */

@@ -1,7 +1,16 @@
 package dev.rollcall.agent.bench.compare;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnknownFieldSet;
+import dev.rollcall.agent.bench.load.ConnectionPool;
+import dev.rollcall.agent.channel.GrpcChannel;
+import dev.rollcall.agent.channel.GrpcClient;
+import dev.rollcall.agent.channel.ResponseListener;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.agent.client.Endpoint;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -13,22 +22,29 @@ import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.PoolOptions;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * HTTP clients that follow one service, each on its own connection. They recognise a change by its number, which the
- * instance has in its metadata.
+ * Clients that follow one service, each on its own connection. They recognise a change by its number, which the
+ * instance has in its zone and its metadata.
  */
 final class Subscribers implements AutoCloseable {
-    private static final String NUMBER = "\"change\":\"";
+    private static final String NUMBER = InstanceRecords.CHANGE;
+    private static final String ADS =
+            "/envoy.service.discovery.v3.AggregatedDiscoveryService/StreamAggregatedResources";
+    private static final String ASSIGNMENT = "type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment";
     private static final int TIMEOUT_S = 60;
 
     /** How a client learns of changes. */
     enum Kind {
         /** {@code GET /v1/services/NAME} as an event stream. */
         EVENT_STREAMS("event streams"),
+        /** An assignment by ADS. Clients acknowledge a change when the last one has it, so that they do not delay each other. */
+        XDS_STREAMS("xDS streams"),
         /** {@code GET /v1/health/service/NAME} of Consul's API, repeated with the index of the last response. */
         BLOCKING_QUERIES("blocking queries");
 
@@ -47,6 +63,8 @@ final class Subscribers implements AutoCloseable {
     private record Expected(int number, CountDownLatch missing) {}
 
     private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
+    private final GrpcClient grpc = new GrpcClient(1);
+    private final List<XdsClient> xdsClients = new ArrayList<>();
     private final HttpClient http;
     private final String service;
     private final CountDownLatch connected;
@@ -68,6 +86,8 @@ final class Subscribers implements AutoCloseable {
             Client client = new Client();
             if (kind == Kind.EVENT_STREAMS) {
                 client.openStream();
+            } else if (kind == Kind.XDS_STREAMS) {
+                xdsClients.add(new XdsClient(ConnectionPool.connect(grpc, agent).join(), client));
             } else {
                 client.query("0");
             }
@@ -83,6 +103,7 @@ final class Subscribers implements AutoCloseable {
     /** Waits until the last client has the expected change, and returns that time. */
     long awaitLast() throws InterruptedException {
         await(expected.missing(), "some clients have not received change " + expected.number());
+        xdsClients.forEach(XdsClient::request);
         return lastNanos;
     }
 
@@ -107,6 +128,56 @@ final class Subscribers implements AutoCloseable {
     public void close() {
         closed = true;
         vertx.close().await();
+        grpc.close();
+    }
+
+    /** The stream of a client. The numbers are those of the fields of DiscoveryRequest and DiscoveryResponse. */
+    private final class XdsClient implements ResponseListener {
+        private final GrpcChannel channel;
+        private final Client client;
+        private GrpcChannel.@Nullable Stream stream;
+        private byte[] response = {};
+
+        XdsClient(GrpcChannel channel, Client client) {
+            this.channel = channel;
+            this.client = client;
+            request();
+        }
+
+        void request() {
+            channel.eventLoop().execute(() -> {
+                try {
+                    UnknownFieldSet last = UnknownFieldSet.parseFrom(response);
+                    stream = stream == null ? channel.open(ADS, this) : stream;
+                    stream.send(UnknownFieldSet.newBuilder()
+                            .addField(1, last.getField(1))
+                            .addField(3, text(service))
+                            .addField(4, text(ASSIGNMENT))
+                            .addField(5, last.getField(5))
+                            .build()
+                            .toByteArray());
+                } catch (InvalidProtocolBufferException e) {
+                    failed(e);
+                }
+            });
+        }
+
+        private static UnknownFieldSet.Field text(String text) {
+            return UnknownFieldSet.Field.newBuilder()
+                    .addLengthDelimited(ByteString.copyFromUtf8(text))
+                    .build();
+        }
+
+        @Override
+        public void onMessage(ByteBuf message) {
+            response = ByteBufUtil.getBytes(message);
+            client.received(Buffer.buffer(response));
+        }
+
+        @Override
+        public void onClose(@Nullable String error) {
+            failed(new CommandException("the agent has ended an xDS stream: " + error));
+        }
     }
 
     /** One client. Its requests and their responses follow one another on the event loop. */
@@ -148,7 +219,7 @@ final class Subscribers implements AutoCloseable {
                 return;
             }
             start += NUMBER.length();
-            int number = Integer.parseInt(text, start, text.indexOf('"', start), 10);
+            int number = Integer.parseInt(text, start, text.indexOf('x', start), 10);
             Expected now = expected;
             if (received < 0) {
                 connected.countDown();

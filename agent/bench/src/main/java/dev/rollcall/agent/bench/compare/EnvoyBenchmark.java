@@ -1,0 +1,238 @@
+package dev.rollcall.agent.bench.compare;
+
+import com.google.protobuf.ByteString;
+import dev.rollcall.agent.bench.load.Calls;
+import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.channel.GrpcChannel;
+import dev.rollcall.agent.channel.GrpcClient;
+import dev.rollcall.agent.cli.CommandException;
+import dev.rollcall.agent.cli.Commands;
+import dev.rollcall.storage.api.PutRequest;
+import dev.rollcall.storage.api.PutResponse;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientResponse;
+import io.vertx.core.http.RequestOptions;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.vertx.core.net.SocketAddress;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/** Measures the time from a write until requests through Envoy reach the new instance, and until a new Envoy is ready. */
+public final class EnvoyBenchmark implements AutoCloseable {
+    private static final List<String> ADDRESSES = List.of("127.0.0.1", "127.0.0.2");
+    private static final int WARM_UP = 100;
+    private static final int STARTS = 5;
+    private static final int INSTANCES_PER_SERVICE = 5;
+    private static final int DNS_REFRESH_MS = 1_000;
+
+    /** Longer than the time in which an agent joins several changes of a service. */
+    private static final int PAUSE_MS = 60;
+
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
+
+    private final GrpcClient client = new GrpcClient(1);
+    private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
+    private final HttpClient http = vertx.createHttpClient();
+    private final List<Integer> ports = Ports.free(4);
+    private final int dnsPort = ports.get(0);
+    private final int servicePort = ports.get(1);
+    private final int gatewayPort = ports.get(2);
+    private final int adminPort = ports.get(3);
+    private final Path configuration;
+    private final ServerProcess envoy;
+    private final Cluster agent;
+    private int change;
+
+    public EnvoyBenchmark(Path directory, Path launcher, Path program) {
+        this.configuration = directory.resolve("envoy.json");
+        this.envoy = new ServerProcess(
+                Product.envoy(program).command(List.of("-l", "warn", "-c", configuration.toString())),
+                directory.resolve("envoy.log"));
+        this.agent = new Cluster(
+                Product.rollcall(launcher).with(List.of("--dns-listen=127.0.0.1:" + dnsPort)),
+                1,
+                directory,
+                client,
+                false);
+    }
+
+    /**
+     * Returns a table in Markdown.
+     *
+     * @param log receives each step
+     */
+    public String run(int changes, int services, Consumer<String> log) throws InterruptedException {
+        ADDRESSES.forEach(address -> vertx.createHttpServer()
+                .requestHandler(request -> request.response().end(address))
+                .listen(servicePort, address)
+                .await());
+        agent.start();
+        GrpcChannel writer = agent.connect(0);
+        move(writer);
+        writeConfiguration();
+        startEnvoy();
+        log.accept("changes by xDS");
+        measure(writer, "web", WARM_UP, 0);
+        String rows = row("change until Envoy uses it, by xDS", measure(writer, "web", changes, 0));
+        log.accept("changes by DNS");
+        rows += row("the same by DNS, asked each second", measure(writer, "dns", changes, DNS_REFRESH_MS));
+        rows += row("start until ready, one service", starts());
+        log.accept("starts with " + services + " services");
+        var unused = Calls.all(
+                services * INSTANCES_PER_SERVICE,
+                i -> Calls.start(
+                        writer,
+                        EtcdMethod.PUT,
+                        InstanceRecords.put(
+                                        "s" + i / INSTANCES_PER_SERVICE,
+                                        "i" + i,
+                                        InstanceRecords.address(i),
+                                        "",
+                                        List.of(),
+                                        new JsonObject())
+                                .build(),
+                        PutResponse.parser()));
+        rows += row(String.format(Locale.ROOT, "start until ready, %,d more", services), starts());
+        await(
+                adminPort,
+                "admin",
+                "/stats?filter=^cluster.s" + (services - 1) + ".membership_healthy",
+                body -> body.strip().endsWith(": " + INSTANCES_PER_SERVICE));
+        return "| What | p50 ms | p99 ms |\n|---|---|---|\n" + rows;
+    }
+
+    /** The usual bootstrap, and a cluster that finds the same service by DNS. */
+    private void writeConfiguration() {
+        ByteArrayOutputStream printed = new ByteArrayOutputStream();
+        Commands.run(
+                List.of(
+                        "xds",
+                        "bootstrap",
+                        "envoy",
+                        "--endpoints=" + agent.endpoints().get(0),
+                        "--listen=127.0.0.1:" + gatewayPort,
+                        "--admin=127.0.0.1:" + adminPort),
+                Map.of(),
+                new PrintStream(printed, true, StandardCharsets.UTF_8),
+                System.err);
+        JsonObject bootstrap = new JsonObject(printed.toString(StandardCharsets.UTF_8));
+        bootstrap
+                .getJsonObject("static_resources")
+                .put(
+                        "clusters",
+                        new JsonArray(String.format(Locale.ROOT, """
+                [{"name": "dns", "type": "STRICT_DNS", "dns_lookup_family": "V4_ONLY", "dns_refresh_rate": "%ds",
+                  "typed_dns_resolver_config": {"name": "envoy.network.dns_resolver.cares", "typed_config": {
+                    "@type": "type.googleapis.com/envoy.extensions.network.dns_resolver.cares.v3.CaresDnsResolverConfig",
+                    "resolvers": [{"socket_address": {"address": "127.0.0.1", "port_value": %d}}]}},
+                  "load_assignment": {"cluster_name": "dns", "endpoints": [{"lb_endpoints": [{"endpoint": {"address": {
+                    "socket_address": {"address": "web.service.rollcall.", "port_value": %d}}}}]}]}}]
+                """, DNS_REFRESH_MS / 1_000, dnsPort, servicePort)));
+        try {
+            Files.writeString(configuration, bootstrap.encode());
+        } catch (IOException e) {
+            throw new CommandException("cannot write " + configuration + ": " + e.getMessage());
+        }
+    }
+
+    /** Gives the only instance of the service the other address, and returns that. */
+    private String move(GrpcChannel writer) throws InterruptedException {
+        String address = ADDRESSES.get(change++ % ADDRESSES.size());
+        PutRequest.Builder put = InstanceRecords.put("web", "web-1", address, "", List.of(), new JsonObject());
+        JsonObject record = new JsonObject(put.getValue().toStringUtf8()).put("port", servicePort);
+        Calls.call(
+                writer,
+                EtcdMethod.PUT,
+                put.setValue(ByteString.copyFromUtf8(record.encode())).build(),
+                PutResponse.parser());
+        return address;
+    }
+
+    /** @param periodMs each change follows a random part of this time after the previous one was seen */
+    private double[] measure(GrpcChannel writer, String cluster, int changes, int periodMs)
+            throws InterruptedException {
+        Random random = new Random(1);
+        String current = move(writer);
+        await(gatewayPort, cluster, "/", current::equals);
+        double[] ms = new double[changes];
+        for (int i = 0; i < changes; i++) {
+            TimeUnit.MILLISECONDS.sleep(PAUSE_MS + random.nextInt(periodMs + 1));
+            long startNanos = System.nanoTime();
+            String address = move(writer);
+            await(gatewayPort, cluster, "/", address::equals);
+            ms[i] = (System.nanoTime() - startNanos) / 1e6;
+        }
+        return ms;
+    }
+
+    private double[] starts() throws InterruptedException {
+        double[] ms = new double[STARTS];
+        for (int i = 0; i < STARTS; i++) {
+            envoy.close();
+            ms[i] = startEnvoy();
+        }
+        return ms;
+    }
+
+    private double startEnvoy() throws InterruptedException {
+        long startNanos = System.nanoTime();
+        envoy.start();
+        await(adminPort, "admin", "/ready", body -> body.startsWith("LIVE"));
+        return (System.nanoTime() - startNanos) / 1e6;
+    }
+
+    /** Repeats a request until its response is the wanted one. */
+    private void await(int port, String host, String path, Predicate<String> wanted) throws InterruptedException {
+        RequestOptions get = new RequestOptions()
+                .setServer(SocketAddress.inetSocketAddress(port, "127.0.0.1"))
+                .setHost(host)
+                .setPort(port)
+                .setURI(path);
+        long startNanos = System.nanoTime();
+        while (!wanted.test(http.request(get)
+                .compose(request -> request.send().compose(HttpClientResponse::body))
+                .map(Object::toString)
+                .otherwise("")
+                .await())) {
+            envoy.requireAlive();
+            if (System.nanoTime() - startNanos > TIMEOUT_NANOS) {
+                throw new CommandException(
+                        "Envoy does not respond as expected to " + host + path + ":\n" + envoy.tail());
+            }
+            TimeUnit.MILLISECONDS.sleep(port == adminPort ? 5 : 0);
+        }
+    }
+
+    private static String row(String what, double[] ms) {
+        Arrays.sort(ms);
+        return String.format(
+                Locale.ROOT,
+                "| %s | %.1f | %.1f |\n",
+                what,
+                ms[ms.length / 2],
+                ms[(int) Math.ceil(ms.length * 0.99) - 1]);
+    }
+
+    @Override
+    public void close() {
+        envoy.close();
+        agent.close();
+        vertx.close().await();
+        client.close();
+    }
+}
