@@ -1,8 +1,9 @@
-# A complete example: three voters, two services with an agent beside each instance, a gateway, Prometheus and Grafana.
+# A complete example: three voters, two services with an agent beside each instance, two gateways, Prometheus and Grafana.
 #
 #   docker compose -f deploy/compose.yaml up -d
 #
-#   http://127.0.0.1:8000/web/        the gateway; /orders/ is the other service
+#   http://127.0.0.1:8000/web/        HAProxy, which uses DNS; /orders/ is the other service
+#   http://127.0.0.1:8001/web/        Envoy, which uses xDS
 #   http://127.0.0.1:2379/v1/services an agent
 #   http://127.0.0.1:9090/alerts      Prometheus
 #   http://127.0.0.1:3000/            Grafana
@@ -102,6 +103,20 @@ services:
       ROLLCALL_JOIN: voter-1:2379,voter-2:2379,voter-3:2379
       ROLLCALL_LISTEN_METRICS_URLS: http://0.0.0.0:2381
       ROLLCALL_DNS_LISTEN: 127.0.0.1:8600
+
+  envoy:
+    image: envoyproxy/envoy:v1.40.2
+    restart: unless-stopped
+    command: [envoy, -c, /usr/local/etc/envoy.yaml]
+    volumes: [./compose/envoy.yaml:/usr/local/etc/envoy.yaml:ro]
+    ports: ["127.0.0.1:8001:8000"]
+  envoy-agent:
+    <<: *rollcall
+    network_mode: service:envoy
+    environment:
+      ROLLCALL_NAME: envoy
+      ROLLCALL_JOIN: voter-1:2379,voter-2:2379,voter-3:2379
+      ROLLCALL_LISTEN_METRICS_URLS: http://0.0.0.0:2381
 
   prometheus:
     image: prom/prometheus:v3.5.0

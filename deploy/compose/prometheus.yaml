@@ -7,7 +7,7 @@ rule_files: [alerts.yaml]
 scrape_configs:
   - job_name: rollcall
     static_configs:
-      - targets: ["voter-1:2381", "voter-2:2381", "voter-3:2381", "web-1:2381", "web-2:2381", "orders:2381", "gateway:2381"]
+      - targets: ["voter-1:2381", "voter-2:2381", "voter-3:2381", "web-1:2381", "web-2:2381", "orders:2381", "gateway:2381", "envoy:2381"]
 
   # All instances that are registered. The name "rollcall" has the addresses of all voters.
   - job_name: services

@@ -9,30 +9,39 @@
   </parent>
   <artifactId>rollcall-grpc-example</artifactId>
   <name>Rollcall :: sidecar-examples :: gRPC</name>
-  <description>A gRPC-Java name resolver for the services of Rollcall, to copy into other projects.</description>
+  <description>A gRPC-Java client that finds services with xDS, and the tests with real xDS clients.</description>
 
   <properties>
-    <!-- The version that jetcd uses: gRPC does not work with modules of several versions. -->
-    <grpc.version>1.82.0</grpc.version>
+    <!-- The release that jetcd uses: gRPC does not work with modules of several versions. -->
+    <grpc.version>1.82.2</grpc.version>
   </properties>
 
   <dependencyManagement>
     <dependencies>
       <dependency>
         <groupId>io.grpc</groupId>
-        <artifactId>grpc-protobuf</artifactId>
+        <artifactId>grpc-bom</artifactId>
         <version>${grpc.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.grpc</groupId>
-        <artifactId>grpc-netty</artifactId>
-        <version>${grpc.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
       </dependency>
     </dependencies>
   </dependencyManagement>
 
   <dependencies>
-    <!-- What the name resolver needs. -->
+    <!-- What xds:/// needs. -->
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-xds</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-services</artifactId>
+      <optional>true</optional>
+    </dependency>
+
+    <!-- What the deprecated name resolver needs. -->
     <dependency>
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-core</artifactId>
@@ -68,6 +77,12 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-client</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
@@ -91,6 +106,35 @@
 
   <build>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>copy-dependencies</goal>
+            </goals>
+            <phase>package</phase>
+            <configuration>
+              <outputDirectory>${project.build.directory}/lib</outputDirectory>
+              <includeScope>runtime</includeScope>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <archive>
+            <manifest>
+              <mainClass>dev.rollcall.examples.grpc.XdsExample</mainClass>
+              <addClasspath>true</addClasspath>
+              <classpathPrefix>lib/</classpathPrefix>
+            </manifest>
+          </archive>
+        </configuration>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>

@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>gRPC finds this class through {@code META-INF/services/io.grpc.NameResolverProvider}. It reads the keys of etcd's gRPC
  * naming, so it also works with services that other programs register in etcd in this form.
+ *
+ * @deprecated use {@code xds:///}, as {@link XdsExample} does. It also obeys weights, zones and protection
  */
+@Deprecated(since = "0.2.0")
 public final class RollcallNameResolverProvider extends NameResolverProvider {
 
     private static final String SCHEME = "rollcall";

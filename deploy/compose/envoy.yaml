@@ -1,0 +1,39 @@
+# Forwards /web/ to the service "web", and /orders/ to "orders". docs/xds.md explains it.
+
+node: { id: gateway, cluster: gateway }
+
+dynamic_resources:
+  # All services are clusters.
+  cds_config: { ads: {} }
+  ads_config:
+    api_type: GRPC
+    set_node_on_first_message_only: true
+    grpc_services:
+      - google_grpc:
+          target_uri: 127.0.0.1:2379
+          stat_prefix: xds
+          channel_args: { args: { grpc.max_reconnect_backoff_ms: { int_value: 3000 } } }
+
+static_resources:
+  listeners:
+    - address: { socket_address: { address: 0.0.0.0, port_value: 8000 } }
+      filter_chains:
+        - filters:
+            - name: http
+              typed_config:
+                "@type": type.googleapis.com/envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager
+                stat_prefix: gateway
+                route_config:
+                  # The clusters arrive after the routes.
+                  validate_clusters: false
+                  virtual_hosts:
+                    - name: all
+                      domains: ["*"]
+                      routes:
+                        - match: { prefix: /orders/ }
+                          route: { cluster: orders, prefix_rewrite: / }
+                        - match: { prefix: /web/ }
+                          route: { cluster: web, prefix_rewrite: / }
+                http_filters:
+                  - name: router
+                    typed_config: { "@type": type.googleapis.com/envoy.extensions.filters.http.router.v3.Router }
