@@ -14,8 +14,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The services that a gRPC call may read, as {@link ReadScope} is for HTTP. Confined to the event loop of the call. */
 public final class CallScope {
-    private static final Predicate<String> ALL = service -> true;
-
     private final @Nullable Gate gate;
     private final Gate.Request request;
     private volatile Rights lastRights = GrantedRights.NONE;
@@ -35,7 +33,7 @@ public final class CallScope {
     public Future<Predicate<String>> readable(Supplier<Collection<String>> services) {
         Gate restricting = gate;
         if (restricting == null) {
-            return Future.succeededFuture(ALL);
+            return Future.succeededFuture(service -> true);
         }
         Context caller = Objects.requireNonNull(Vertx.currentContext());
         Promise<Predicate<String>> test = Promise.promise();
@@ -45,7 +43,7 @@ public final class CallScope {
                     lastRights = rights;
                     return rights.coversAll(Rights.Action.READ)
                             .compose(all -> all
-                                    ? Future.succeededFuture(ALL)
+                                    ? Future.succeededFuture(service -> true)
                                     : rights.select(Rights.Action.READ, services.get()));
                 })
                 .recover(cause -> Future.failedFuture(restricting.failure(request, cause)))

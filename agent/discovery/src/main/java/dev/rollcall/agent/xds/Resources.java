@@ -15,12 +15,14 @@ final class Resources {
     private static final String PROTOCOL_OPTIONS = "extensions.upstreams.http.v3.HttpProtocolOptions";
     private static final Empty EMPTY = Empty.getDefaultInstance();
 
-    /** Envoy has no panic mode for it, and drops a removed instance even while its own check of it passes. */
+    /** Envoy has no panic mode for it, uses new weights at once, and drops a removed instance even while its own check of it passes. */
     private static final Cluster CLUSTER = Cluster.newBuilder()
             .setType(DISCOVERY_BY_EDS)
             .setEdsClusterConfig(Cluster.EdsClusterConfig.newBuilder()
                     .setEdsConfig(Cluster.ConfigSource.newBuilder().setAds(EMPTY)))
-            .setCommonLbConfig(Cluster.CommonLbConfig.newBuilder().setHealthyPanicThreshold(EMPTY))
+            .setCommonLbConfig(Cluster.CommonLbConfig.newBuilder()
+                    .setHealthyPanicThreshold(EMPTY)
+                    .setUpdateMergeWindow(EMPTY))
             .setIgnoreHealthOnHostRemoval(true)
             .build();
 
