@@ -163,9 +163,9 @@ public record CheckDefinition(
         return of(CheckAction.tcp(hostPort, null));
     }
 
-    /** Whether {@code rollcall run} renews this check while it lives. Known by its name, which every release accepts. */
+    /** Whether {@code rollcall run} or the Java library renews this check while it lives. Known by its name, which every release accepts. */
     public boolean isHeartbeatOfRun() {
-        return action instanceof CheckAction.Ttl && name.equals("rollcall run");
+        return action instanceof CheckAction.Ttl && (name.equals("rollcall run") || name.equals("rollcall library"));
     }
 
     /** Returns a builder with the values of this definition. */
