@@ -9,7 +9,7 @@
   </parent>
   <artifactId>rollcall-resolver</artifactId>
   <name>Rollcall :: registry :: resolver</name>
-  <description>What an application or a gateway embeds: follows the endpoints of services at an agent.</description>
+  <description>What an application or a gateway embeds: registers services with an agent, and follows their endpoints.</description>
 
   <dependencies>
     <dependency>

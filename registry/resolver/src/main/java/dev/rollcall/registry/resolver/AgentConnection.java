@@ -40,6 +40,13 @@ final class AgentConnection {
     private int failures;
     private boolean closed;
 
+    /** The verticle or the Vertx instance that owns the client is closed. */
+    private static final class ClientClosedException extends IllegalStateException {
+        ClientClosedException() {
+            super("the client is closed");
+        }
+    }
+
     /**
      * @param onConnected runs when a connection is open and accepts streams
      * @param onDisconnected runs when the connection and all its streams are closed
@@ -52,7 +59,12 @@ final class AgentConnection {
         this.backoff = new Backoff(Math.min(FIRST_BACKOFF_MS, maxBackoffMs), maxBackoffMs, new Random());
         this.onConnected = onConnected;
         this.onDisconnected = onDisconnected;
-        this.client = vertx.createHttpClient(new HttpClientOptions()
+        this.client = newClient(vertx);
+    }
+
+    /** Creates a client for {@link #open}. */
+    static HttpClientAgent newClient(Vertx vertx) {
+        return vertx.createHttpClient(new HttpClientOptions()
                 .setProtocolVersion(HttpVersion.HTTP_2)
                 .setHttp2ClearTextUpgrade(false)
                 .setConnectTimeout(CONNECT_TIMEOUT_MS));
@@ -67,28 +79,29 @@ final class AgentConnection {
         Authority agent = agent();
         // A suspended process still accepts connections but never responds.
         long deadline = vertx.setTimer(CONNECT_TIMEOUT_MS, timer -> tryNext(attemptedIndex, "does not respond"));
-        open(agent)
+        open(vertx, client, options, agent)
                 .onComplete(done -> vertx.cancelTimer(deadline))
-                .onComplete(
-                        opened -> connected(attemptedIndex, opened),
-                        failure -> tryNext(attemptedIndex, "cannot connect: " + AgentTls.reason(failure)));
+                .onComplete(opened -> connected(attemptedIndex, opened), failure -> {
+                    closed |= failure instanceof ClientClosedException;
+                    tryNext(attemptedIndex, "cannot connect: " + AgentTls.reason(failure));
+                });
     }
 
-    private Future<HttpClientConnection> open(Authority agent) {
+    /** Opens a connection with the TLS settings of the options. */
+    static Future<HttpClientConnection> open(
+            Vertx vertx, HttpClientAgent client, RollcallOptions options, Authority agent) {
         HttpConnectOptions to = new HttpConnectOptions().setHost(agent.host()).setPort(agent.port());
         return options.tls()
                 ? AgentTls.read(vertx, options)
-                        .compose(tls -> connect(to.setSsl(true).setSslOptions(tls)))
-                : connect(to);
+                        .compose(tls -> connect(client, to.setSsl(true).setSslOptions(tls)))
+                : connect(client, to);
     }
 
-    private Future<HttpClientConnection> connect(HttpConnectOptions to) {
+    private static Future<HttpClientConnection> connect(HttpClientAgent client, HttpConnectOptions to) {
         try {
             return client.connect(to);
         } catch (IllegalStateException clientClosed) {
-            // The verticle or the Vertx instance that owns the client is closed.
-            closed = true;
-            return Future.failedFuture(clientClosed);
+            return Future.failedFuture(new ClientClosedException());
         }
     }
 

@@ -3,6 +3,8 @@ package dev.rollcall.registry.resolver;
 import dev.rollcall.net.Authority;
 import dev.rollcall.net.text.HostNames;
 import dev.rollcall.registry.balance.EjectionPolicy;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.RequestOptions;
 import io.vertx.core.net.HostAndPort;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,7 +13,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Agents, timeouts and limits of a {@link RollcallResolver}. Immutable: each {@code with} method returns a copy. */
+/** Agents, timeouts and limits of a {@link RollcallResolver} or a {@link RollcallClient}. Immutable: each {@code with} method returns a copy. */
 public final class RollcallOptions {
     private static final int DEFAULT_AGENT_PORT = 2379;
     private static final String HTTPS = "https://";
@@ -110,7 +112,7 @@ public final class RollcallOptions {
         });
     }
 
-    /** Sets the token for agents with {@code --require-read-permission}. Surrounding white space is ignored. */
+    /** Sets the token for registrations, and for lookups at agents with {@code --require-read-permission}. Surrounding white space is ignored. */
     public RollcallOptions withToken(String text) {
         String stripped = text.strip();
         if (!stripped.matches("[!-~]+")) {
@@ -119,9 +121,9 @@ public final class RollcallOptions {
         return with(copy -> copy.token = stripped);
     }
 
-    @Nullable
-    String token() {
-        return token;
+    /** Adds the token to a request, if there is one. */
+    RequestOptions authorize(RequestOptions request) {
+        return token == null ? request : request.putHeader(HttpHeaders.AUTHORIZATION, "Bearer " + token);
     }
 
     private void requireTls() {
@@ -153,7 +155,7 @@ public final class RollcallOptions {
         return with(copy -> copy.maxServices = requireServices(services));
     }
 
-    /** Sets the zone of this process, whose endpoints are preferred; empty for no preference. */
+    /** Sets the zone of this process, whose endpoints a resolver prefers, and which its instances get; empty for none. */
     public RollcallOptions withZone(String name) {
         return with(copy -> copy.zone = name);
     }

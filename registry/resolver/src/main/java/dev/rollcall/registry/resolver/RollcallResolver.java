@@ -18,6 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -146,6 +148,28 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
                 .toList();
     }
 
+    /** Follows a service until its last subscription is closed. For a resolver that no HTTP client uses. */
+    synchronized ServiceSubscription subscribe(
+            String service, Consumer<List<ServiceEndpoint>> callback, Executor executor) {
+        ServiceFeed feed = follow(service);
+        ServiceSubscription subscription = new ServiceSubscription(feed, callback, executor, this::unsubscribe);
+        feed.subscriptions().add(subscription);
+        context.runOnContext(v -> {
+            List<ServiceEndpoint> known = feed.endpoints();
+            if (known != null) {
+                subscription.offer(known);
+            }
+        });
+        return subscription;
+    }
+
+    private synchronized void unsubscribe(ServiceSubscription subscription) {
+        ServiceFeed feed = subscription.feed();
+        if (feed.subscriptions().remove(subscription) && feed.subscriptions().isEmpty() && !closed) {
+            remove(feed);
+        }
+    }
+
     /** Adds a listener, which is also told about the current services. */
     void addFeedListener(ServiceFeed.Listener listener) {
         context.runOnContext(v -> {
@@ -220,17 +244,21 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
     }
 
     /**
-     * Removes the least recently used service without endpoints, so that requests for non-existent names cannot block
+     * Removes the least recently used service without endpoints and subscriptions, so that requests for non-existent names cannot block
      * existing services.
      */
     private void evictUnusedFeed(String wanted) {
         ServiceFeed unused = feeds.values().stream()
-                .filter(ServiceFeed::isEmpty)
+                .filter(feed -> feed.isEmpty() && feed.subscriptions().isEmpty())
                 .min(Comparator.comparingLong(ServiceFeed::lastUsedNanos))
                 .orElseThrow(() -> new NoEndpointsException(
                         wanted,
                         "cannot follow " + wanted + ": already following " + options.maxServices() + " services"));
-        feeds.remove(unused.service());
-        context.runOnContext(v -> unused.close());
+        remove(unused);
+    }
+
+    private void remove(ServiceFeed feed) {
+        feeds.remove(feed.service());
+        context.runOnContext(v -> feed.close());
     }
 }

@@ -31,6 +31,7 @@ final class ServiceFeed {
     private final ServiceTraffic traffic;
 
     private final Set<Promise<List<ServiceEndpoint>>> waiting = ConcurrentHashMap.newKeySet();
+    private final Set<ServiceSubscription> subscriptions = ConcurrentHashMap.newKeySet();
     private final CurrentEndpoints current = new CurrentEndpoints(System.nanoTime());
     private volatile long lastUsedNanos = System.nanoTime();
     private volatile boolean closed;
@@ -96,6 +97,11 @@ final class ServiceFeed {
 
     ServiceTraffic traffic() {
         return traffic;
+    }
+
+    /** Returns the subscriptions that get each list. They are added and removed under the resolver's lock. */
+    Set<ServiceSubscription> subscriptions() {
+        return subscriptions;
     }
 
     /** Returns the current list, which is the same object until the content changes; null before the first list. */
@@ -179,6 +185,7 @@ final class ServiceFeed {
     void close() {
         closed = true;
         stream.close();
+        subscriptions.forEach(ServiceSubscription::end);
         listeners.forEach(listener -> listener.closed(this));
         waiting.forEach(promise -> promise.tryFail(closedException()));
     }
@@ -237,6 +244,7 @@ final class ServiceFeed {
         if (!endpoints.isEmpty()) {
             listeners.forEach(listener -> listener.hasEndpoints(this));
         }
+        subscriptions.forEach(subscription -> subscription.offer(endpoints));
         waiting.forEach(promise -> promise.tryComplete(endpoints));
     }
 

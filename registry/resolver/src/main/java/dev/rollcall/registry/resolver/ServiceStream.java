@@ -81,9 +81,8 @@ final class ServiceStream {
                 .setMethod(HttpMethod.GET)
                 .setURI("/v1/services/" + service)
                 .putHeader(HttpHeaders.ACCEPT, EVENT_STREAM);
-        String token = options.token();
         connection
-                .request(token == null ? get : get.putHeader(HttpHeaders.AUTHORIZATION, "Bearer " + token))
+                .request(options.authorize(get))
                 .compose(opened -> {
                     if (number != streamNumber) {
                         opened.reset();

@@ -1,7 +1,8 @@
 /**
- * Vert.x address resolver for gateways, updated by endpoint lists that agents push.
+ * Registers services with an agent, and follows the endpoint lists that agents push.
  *
- * <p>Start with {@link dev.rollcall.registry.resolver.RollcallResolver}.
+ * <p>Start with {@link dev.rollcall.registry.resolver.RollcallClient}, or for a Vert.x HTTP client with {@link
+ * dev.rollcall.registry.resolver.RollcallResolver}.
  */
 @NullMarked
 @API(status = API.Status.STABLE)
