@@ -1,0 +1,23 @@
+# Forwards http://127.0.0.1:8000/web/.. to the instances of the service "web" that have the tag traefik.enable=true.
+#
+#   rollcall --service web --service-port 8080 --service-tag traefik.enable=true
+#   traefik --configFile=traefik.yml
+
+global:
+  checkNewVersion: false
+  sendAnonymousUsage: false
+
+entryPoints:
+  http:
+    address: 127.0.0.1:8000
+
+providers:
+  # Traefik applies at most one change in this time. The default of 2 s would use most of the drain delay.
+  providersThrottleDuration: 100ms
+  consulCatalog:
+    endpoint:
+      address: 127.0.0.1:2379
+    # Without this, Traefik polls every 15 s, and sends requests to instances that were drained and stopped.
+    watch: true
+    exposedByDefault: false
+    defaultRule: "PathPrefix(`/{{ .Name }}/`)"
