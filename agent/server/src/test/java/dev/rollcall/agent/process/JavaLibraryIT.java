@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -128,7 +129,7 @@ class JavaLibraryIT {
         AtomicReference<Supplier<HealthReport>> supplier = new AtomicReference<>(() -> HealthReport.critical("cold"));
         ServiceRegistration registration = client.register(instance("db")
                 .withTtl(SHORT_TTL)
-                .withHealth(() -> supplier.get().get()));
+                .withHealth(() -> Objects.requireNonNull(supplier.get()).get()));
         assertEquals(List.of("critical"), statuses(agent, "db"));
         awaitHealth("db", "critical", "cold");
 

@@ -11,6 +11,7 @@ import dev.rollcall.registry.resolver.RollcallClient;
 import dev.rollcall.registry.resolver.RollcallOptions;
 import dev.rollcall.registry.resolver.ServiceRegistration;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
@@ -116,7 +117,7 @@ class TraefikIT {
     }
 
     private HttpServer serve(String name) throws IOException {
-        HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         byte[] body = name.getBytes(StandardCharsets.UTF_8);
         server.createContext("/", exchange -> {
             exchange.sendResponseHeaders(200, body.length);
