@@ -26,7 +26,8 @@ public final class StoreErrors {
         }
         EtcdError known = EtcdError.of(error);
         if (known == null) {
-            return statusOfCode(error.code());
+            // A call also ends with UNKNOWN if its HTTP/2 connection fails, or its response lacks a status.
+            return error.code() == GrpcStatus.UNKNOWN ? 503 : statusOfCode(error.code());
         }
         return switch (known) {
             case USER_EMPTY, AUTH_FAILED, AUTH_OLD_REVISION, INVALID_AUTH_TOKEN -> 401;

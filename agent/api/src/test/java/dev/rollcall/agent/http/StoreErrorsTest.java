@@ -29,6 +29,8 @@ class StoreErrorsTest {
     @Test
     void mapsOtherFailuresByCodeOrType() {
         assertEquals(503, StoreErrors.status(new EtcdException(14, "connection refused")));
+        assertEquals(503, StoreErrors.status(new EtcdException(2, "rollcall: endpoint n1:2379: stream closed")));
+        assertEquals(500, StoreErrors.status(new EtcdException(13, "rollcall: internal error")));
         assertEquals(503, StoreErrors.status(new TimeoutException(EtcdError.PERMISSION_DENIED.text())));
     }
 }
