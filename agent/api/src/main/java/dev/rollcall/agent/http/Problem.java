@@ -37,6 +37,8 @@ public record Problem(int status, String detail) {
             return;
         }
         response.setStatusCode(status).putHeader(HttpHeaders.CONTENT_TYPE, MEDIA_TYPE);
+        // A list can fail after its headers were set. The age of its data does not apply to the error.
+        response.headers().remove(HttpHeaders.AGE);
         if (status == 503) {
             response.putHeader(HttpHeaders.RETRY_AFTER, "1");
         }

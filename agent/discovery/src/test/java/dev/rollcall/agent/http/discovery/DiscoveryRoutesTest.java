@@ -133,6 +133,7 @@ class DiscoveryRoutesTest {
                 Await.until("the list is being sent", () -> agent.routes.openLists() == open);
             }
             problem(503, agent.get("/v1/instances"));
+            assertNull(agent.get("/v1/instances").headers().get("age"));
             assertEquals(200, agent.get("/v1/services").status());
         } finally {
             for (Socket socket : silent) {
