@@ -50,13 +50,12 @@ public final class DiagnosticsRoutes {
     }
 
     private void mount(Router router, String name, Callable<String> page) {
-        router.route("/debug/" + name)
-                .handler(AllowedMethods.only(
-                        "GET",
-                        context -> requireRoot
-                                .apply(context)
-                                .onSuccess(permitted -> send(context, page))
-                                .onFailure(cause -> refuse(context, cause))));
+        router.get("/debug/" + name)
+                .handler(context -> requireRoot
+                        .apply(context)
+                        .onSuccess(permitted -> send(context, page))
+                        .onFailure(cause -> refuse(context, cause)));
+        router.route("/debug/" + name).handler(AllowedMethods.refuse("GET", Problem::send));
     }
 
     private static void refuse(RoutingContext context, Throwable cause) {

@@ -52,7 +52,8 @@ class DiagnosticsRoutesTest {
     @Test
     void listsTheRoutes() throws Exception {
         assertEquals(
-                "* /debug/config\n* /debug/log\n* /debug/routes\n* /debug/threads\n",
+                "* /debug/config\n* /debug/log\n* /debug/routes\n* /debug/threads\n"
+                        + "GET /debug/config\nGET /debug/log\nGET /debug/routes\nGET /debug/threads\n",
                 server.get("/debug/routes").body());
     }
 
