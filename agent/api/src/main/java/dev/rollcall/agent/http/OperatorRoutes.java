@@ -6,17 +6,22 @@ import dev.rollcall.agent.http.metrics.MetricsPage;
 import dev.rollcall.agent.metrics.Metrics;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
 
-/** Routes for operators: health, version, metrics and members. */
+/** Routes for operators: health, version, metrics, members, and the description of the HTTP API. */
 public final class OperatorRoutes {
     private static final String VERSION = version(Version.ETCD_SERVER, Version.ETCD_CLUSTER, Version.STORAGE);
 
@@ -45,6 +50,13 @@ public final class OperatorRoutes {
         router.route().handler(new HostHeaderFilter(parts.hostNames()));
         router.get("/v1/members").handler(new MemberList(parts.backend(), parts.probe())::respond);
         router.route("/v1/members").handler(AllowedMethods.refuse("GET", Problem::send));
+        // Few agents get this request, so the document is not kept. Concurrent requests share one copy.
+        MetricsPage description = new MetricsPage(vertx, OperatorRoutes::readOpenApi);
+        router.get("/v1/openapi.json")
+                .method(HttpMethod.HEAD)
+                .failureHandler(context -> RequestFailures.respond(context, 0, Problem::send))
+                .handler(context -> openApi(description, context));
+        router.route("/v1/openapi.json").handler(AllowedMethods.refuse("GET, HEAD", Problem::send));
         router.errorHandler(404, context -> Problem.send(context, 404, "unknown path " + context.normalizedPath()));
     }
 
@@ -118,6 +130,23 @@ public final class OperatorRoutes {
                         .putHeader("Date", HTTP_DATE.format(Instant.now()))
                         .end(Bodies.of(context, text)))
                 .onFailure(context::fail);
+    }
+
+    private static void openApi(MetricsPage description, RoutingContext context) {
+        description
+                .get()
+                .onSuccess(text -> context.response()
+                        .putHeader("Content-Type", "application/json")
+                        .end(Bodies.of(context, text)))
+                .onFailure(context::fail);
+    }
+
+    private static String readOpenApi() {
+        try (InputStream file = OperatorRoutes.class.getResourceAsStream("openapi.json")) {
+            return new String(file.readAllBytes(), StandardCharsets.UTF_8).replace("${version}", Version.ROLLCALL);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static void json(RoutingContext context, String body) {

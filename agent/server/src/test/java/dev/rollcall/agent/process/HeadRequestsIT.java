@@ -30,6 +30,7 @@ class HeadRequestsIT {
             "/v1/history",
             "/v1/kv/a",
             "/v1/members",
+            "/v1/openapi.json",
             "/v1/services/my_app",
             "/v3/kv/range");
 

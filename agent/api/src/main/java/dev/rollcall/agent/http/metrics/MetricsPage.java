@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renders the metrics page for concurrent requests. One page is rendered at a time and shared by all requests that
+ * Renders the metrics page, or another large text, for concurrent requests. One page is rendered at a time and shared by all requests that
  * arrived before it was started, which limits the memory used by slow clients. Thread-safe.
  */
 public final class MetricsPage {
