@@ -36,7 +36,7 @@ public final class PartStream {
     private PartStream(RoutingContext context, BooleanSupplier urgent) {
         this.context = context;
         this.response = context.response();
-        this.paced = new PacedResponse(context.request());
+        this.paced = new PacedResponse(context);
         this.urgent = urgent;
     }
 

@@ -66,7 +66,7 @@ final class EventStream<T> {
             Runnable onEnd) {
         this.context = context;
         this.response = context.response();
-        this.paced = new PacedResponse(context.request());
+        this.paced = new PacedResponse(context);
         this.lookup = lookup;
         this.incomplete = incomplete;
         this.encoder = encoder;
