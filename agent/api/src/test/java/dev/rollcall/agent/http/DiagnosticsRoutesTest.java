@@ -51,10 +51,16 @@ class DiagnosticsRoutesTest {
 
     @Test
     void listsTheRoutes() throws Exception {
-        assertEquals(
-                "* /debug/config\n* /debug/log\n* /debug/routes\n* /debug/threads\n"
-                        + "GET /debug/config\nGET /debug/log\nGET /debug/routes\nGET /debug/threads\n",
-                server.get("/debug/routes").body());
+        assertEquals("""
+                * /debug/config
+                * /debug/log
+                * /debug/routes
+                * /debug/threads
+                GET /debug/config
+                GET /debug/log
+                GET /debug/routes
+                GET /debug/threads
+                """, server.get("/debug/routes").body());
     }
 
     @Test

@@ -10,6 +10,7 @@ import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ProxySelector;
 import java.net.URI;
@@ -293,7 +294,7 @@ class OpenApiIT {
         // With the agent as its proxy, the client sends it another Host header.
         HttpResponse<String> misdirected = HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)
-                .proxy(ProxySelector.of(new InetSocketAddress("127.0.0.1", port)))
+                .proxy(ProxySelector.of(new InetSocketAddress(InetAddress.getLoopbackAddress(), port)))
                 .build()
                 .send(
                         HttpRequest.newBuilder(URI.create("http://example.com/v1/agent"))
