@@ -14,7 +14,14 @@ dynamic_resources:
       - google_grpc:
           target_uri: 127.0.0.1:2379
           stat_prefix: xds
-          channel_args: { args: { grpc.max_reconnect_backoff_ms: { int_value: 3000 } } }
+          channel_args:
+            args:
+              # Envoy reconnects within 3 s instead of 30 s.
+              grpc.max_reconnect_backoff_ms: { int_value: 3000 }
+              grpc.service_config: { string_value: '{"methodConfig": [{"name": [{}], "waitForReady": true}]}' }
+              # Pings find an agent whose host has lost power.
+              grpc.keepalive_time_ms: { int_value: 10000 }
+              grpc.http2.max_pings_without_data: { int_value: 0 }
 
 static_resources:
   listeners:

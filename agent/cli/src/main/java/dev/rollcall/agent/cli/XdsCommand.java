@@ -9,6 +9,7 @@ import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -84,9 +85,8 @@ final class XdsCommand implements Runnable {
                 JsonObject node = new JsonObject()
                         .put("id", id.isEmpty() ? spec.name() : id)
                         .put("cluster", spec.name());
-                if (!zone.isEmpty()) {
-                    node.put("locality", JsonObject.of("zone", zone));
-                }
+                // Node.js needs a locality, also an empty one.
+                node.put("locality", zone.isEmpty() ? new JsonObject() : JsonObject.of("zone", zone));
                 Map<String, String> files = tls.paths();
                 if (!files.isEmpty() && !agents.stream().allMatch(Endpoint::tls)) {
                     throw new IllegalArgumentException("certificates need --endpoints that begin with https://");
@@ -146,6 +146,7 @@ final class XdsCommand implements Runnable {
     static final class Envoy extends Client {
         private static final String TYPES = "type.googleapis.com/envoy.extensions.filters.";
         private static final int MAX_BACKOFF_MS = 3_000;
+        private static final int PING_MS = 10_000;
         private static final int MAX_RESPONSE_BYTES = 64 << 20;
         private static final Map<String, String> FIELDS =
                 Map.of("cacert", "root_certs", "cert", "cert_chain", "key", "private_key");
@@ -180,6 +181,9 @@ final class XdsCommand implements Runnable {
 
         @Override
         JsonObject bootstrap(List<Endpoint> agents, Map<String, String> files) {
+            if (listen.equals(admin)) {
+                throw new IllegalArgumentException("--admin and --listen are both " + listen + ": use another port");
+            }
             if (agents.size() > 1) {
                 warn("Envoy uses one agent: " + agents.get(0));
             }
@@ -207,14 +211,18 @@ final class XdsCommand implements Runnable {
         /** With envoy_grpc the agent would be a cluster, which a request could name in its Host header. */
         private JsonObject agent(Endpoint agent, Map<String, String> files) {
             JsonObject client = JsonObject.of("target_uri", agent.authority(), "stat_prefix", "xds");
-            client.put(
-                    "channel_args",
-                    JsonObject.of(
-                            "args",
-                            JsonObject.of(
-                                    "grpc.max_reconnect_backoff_ms", JsonObject.of("int_value", MAX_BACKOFF_MS),
-                                    "grpc.max_receive_message_length",
-                                            JsonObject.of("int_value", MAX_RESPONSE_BYTES))));
+            JsonObject arguments = new JsonObject();
+            // Without pings, Envoy would never notice that the agent's host has lost power.
+            new TreeMap<>(Map.of(
+                            "grpc.keepalive_time_ms", PING_MS,
+                            "grpc.http2.max_pings_without_data", 0,
+                            "grpc.max_reconnect_backoff_ms", MAX_BACKOFF_MS,
+                            "grpc.max_receive_message_length", MAX_RESPONSE_BYTES))
+                    .forEach((name, value) -> arguments.put(name, JsonObject.of("int_value", value)));
+            // The stream waits for a connection. If it failed instead, Envoy would pause for up to 30 s.
+            arguments.put("grpc.service_config", JsonObject.of("string_value", """
+                    {"methodConfig": [{"name": [{}], "waitForReady": true}]}"""));
+            client.put("channel_args", JsonObject.of("args", arguments));
             if (agent.tls()) {
                 JsonObject tls = new JsonObject();
                 files.forEach((option, path) -> tls.put(FIELDS.get(option), JsonObject.of("filename", path)));
@@ -240,6 +248,10 @@ final class XdsCommand implements Runnable {
             JsonArray clusters = new JsonArray();
             for (String service : services) {
                 String name = service.replaceFirst("=(http2|grpc)$", "");
+                if (name.contains("=")) {
+                    throw new IllegalArgumentException("--service " + service
+                            + " has an unknown protocol: use =http2, =grpc, or none for HTTP/1.1");
+                }
                 if (!HostNames.isLabel(name) || names.contains(name)) {
                     throw new IllegalArgumentException(
                             names.contains(name)

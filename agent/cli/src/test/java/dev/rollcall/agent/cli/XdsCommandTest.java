@@ -31,15 +31,31 @@ class XdsCommandTest {
     }
 
     @Test
+    void hasTheLocalityThatNodeJsNeeds() {
+        assertEquals(
+                new JsonObject(),
+                new JsonObject(run(0, "grpc")).getJsonObject("node").getJsonObject("locality"));
+    }
+
+    @Test
     void refusesWhatTheClientWouldRejectOrIgnore() {
         Map.of(
-                        "envoy --listen localhost:80", "needs an IP address",
-                        "envoy --admin 127.0.0.1", "--admin",
-                        "envoy --service web,web=grpc", "twice",
-                        "envoy --service web=ftp", "web=ftp",
-                        "grpc --insecure-skip-tls-verify", "use --cacert",
-                        "grpc --cacert ca.crt --endpoints http://n1:2379", "https://",
-                        "nginx", "nginx")
+                        "envoy --listen localhost:80",
+                        "needs an IP address",
+                        "envoy --admin 127.0.0.1",
+                        "--admin",
+                        "envoy --service web,web=grpc",
+                        "twice",
+                        "envoy --service web=ftp",
+                        "=grpc",
+                        "envoy --admin 127.0.0.1:8000",
+                        "another port",
+                        "grpc --insecure-skip-tls-verify",
+                        "use --cacert",
+                        "grpc --cacert ca.crt --endpoints http://n1:2379",
+                        "https://",
+                        "nginx",
+                        "nginx")
                 .forEach((line, error) -> assertTrue(run(2, line).contains(error), line));
     }
 }

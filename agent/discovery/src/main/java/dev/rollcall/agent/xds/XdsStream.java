@@ -102,7 +102,8 @@ final class XdsStream implements CallListener {
     private void handle(DiscoveryRequest request) {
         if (request.hasNode() && responses == 0) {
             Node node = request.getNode();
-            client = text(node.getId() + " (" + node.getUserAgentName() + ")").strip() + " at " + call.remoteAddress();
+            String program = node.getUserAgentName().isEmpty() ? "" : " (" + node.getUserAgentName() + ")";
+            client = text(node.getId() + program).strip() + " at " + call.remoteAddress();
             zone = node.getLocality().getZone().length() > MAX_TEXT
                     ? ""
                     : node.getLocality().getZone();
