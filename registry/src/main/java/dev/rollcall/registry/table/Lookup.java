@@ -4,7 +4,7 @@ import io.vertx.core.Future;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
-/** Answers for one service, from memory. DNS, event streams and blocking queries of a service use nothing else. Thread-safe. */
+/** Answers for one service, from memory. DNS, xDS, event streams and blocking queries of a service use nothing else. Thread-safe. */
 @API(status = API.Status.INTERNAL)
 public interface Lookup {
     /**
