@@ -11,7 +11,7 @@ public final class Spelling {
     /** The name that differs least from a misspelt one; null if none is similar. */
     public static @Nullable String nearest(String misspelt, Collection<String> names) {
         return names.stream()
-                .filter(name -> editDistance(misspelt, name) < Math.min(3, Math.max(misspelt.length(), name.length())))
+                .filter(name -> editDistance(misspelt, name) < Math.min(3, Math.min(misspelt.length(), name.length())))
                 .min(Comparator.comparingInt(name -> editDistance(misspelt, name)))
                 .orElse(null);
     }
