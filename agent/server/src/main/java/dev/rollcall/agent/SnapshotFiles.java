@@ -6,6 +6,8 @@ import dev.rollcall.agent.config.flags.RestoreFlags;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.member.membership.InitialCluster;
 import dev.rollcall.net.text.PlainText;
+import dev.rollcall.storage.etcd.EtcdSnapshot;
+import dev.rollcall.storage.etcd.Progress;
 import dev.rollcall.storage.sqlite.DataDirectoryException;
 import dev.rollcall.storage.sqlite.DiskException;
 import dev.rollcall.storage.sqlite.SavedSnapshot;
@@ -45,7 +47,7 @@ final class SnapshotFiles {
 
     private static final String STATUS_HELP = """
             Usage: rollcall snapshot status FILE [-w table|json]
-            Verifies every checksum of a saved snapshot and prints its revision and size.
+            Verifies every checksum of a snapshot of Rollcall or etcd and prints its revision and size.
 
               -w, --write-out FORMAT   table or json (default: table)
 
@@ -54,6 +56,7 @@ final class SnapshotFiles {
     private static final String RESTORE_HELP = """
             Usage: rollcall snapshot restore FILE [flags]
             Creates the store of one member of a new cluster that starts with the snapshot's keys.
+            The snapshot is one of Rollcall, or of etcd 3.4 to 3.7.
             Run it once for each member with the same file and --bump-revision, then start the members.
 
               --name NAME                          name of the member (default: default)
@@ -64,7 +67,7 @@ final class SnapshotFiles {
               --bump-revision N                    adds N to the revision, so that it is above all that clients have seen
               --mark-compacted                     makes watchers list the keys again; required with --bump-revision
               --replace                            moves a store in the directory to DIR/replaced-1; other files stay
-              --skip-hash-check                    ignores the hash at the end of the file; rows are still verified
+              --skip-hash-check                    ignores the hash at the end of the file; etcd's member/snap/db has none
 
             Example: rollcall snapshot restore backup.db --name n1 --data-dir n1.rollcall
                        --initial-cluster n1=http://a:2380,n2=http://b:2380 --initial-advertise-peer-urls http://a:2380
@@ -167,11 +170,20 @@ final class SnapshotFiles {
             out.append(status ? STATUS_HELP : RESTORE_HELP);
             return 0;
         }
+        try (SnapshotProgress progress = new SnapshotProgress(err)) {
+            return execute(status, words, progress, out, err);
+        }
+    }
+
+    private static int execute(boolean status, List<String> words, Progress progress, Appendable out, Appendable err)
+            throws IOException {
         try {
-            out.append(status ? status(words) : restore(words)).append('\n');
+            out.append(status ? status(words, progress, err) : restore(words, progress, err))
+                    .append('\n');
             return 0;
         } catch (UsageException e) {
-            err.append("rollcall: " + e.getMessage() + ", see rollcall snapshot " + args.get(1) + " --help\n");
+            err.append("rollcall: " + e.getMessage() + ", see rollcall snapshot " + (status ? "status" : "restore")
+                    + " --help\n");
             return Main.USAGE;
         } catch (NoSuchFileException e) {
             err.append("rollcall: " + e.getFile() + " does not exist\n");
@@ -183,7 +195,8 @@ final class SnapshotFiles {
         return 1;
     }
 
-    private static String status(List<String> words) throws UsageException, IOException {
+    private static String status(List<String> words, Progress progress, Appendable err)
+            throws UsageException, IOException {
         Arguments arguments = Arguments.parse(words, STATUS_FLAGS);
         @Nullable String format = null;
         for (String value : arguments.flags().values()) {
@@ -192,28 +205,55 @@ final class SnapshotFiles {
                 throw new UsageException("unknown format '" + format + "'");
             }
         }
-        SavedSnapshot.Summary summary = SavedSnapshot.open(arguments.file()).summary();
+        SavedSnapshot snapshot = SavedSnapshot.open(arguments.file(), true, progress);
+        SavedSnapshot.Summary summary = snapshot.summary();
+        EtcdSnapshot etcd = snapshot.etcd();
+        warn(etcd, err);
         String hash = Long.toHexString(summary.hash());
         if ("json".equals(format)) {
-            return new JsonObject()
+            JsonObject json = new JsonObject()
                     .put("hash", hash)
                     .put("revision", summary.state().revision())
                     .put("totalKey", summary.keys())
                     .put("totalSize", summary.sizeBytes())
-                    .put("index", summary.state().applied())
-                    .encode();
+                    .put("index", summary.state().applied());
+            if (etcd != null) {
+                json.put("etcdVersion", etcd.version())
+                        .put("compactRevision", etcd.meta().compactScheduled())
+                        .put("leases", etcd.leases().size())
+                        .put("users", etcd.users())
+                        .put("roles", etcd.roles())
+                        .put("authEnabled", etcd.authEnabled());
+            }
+            return json.encode();
         }
         return "hash " + hash + ", revision " + summary.state().revision() + ", " + summary.keys()
-                + " revisions of keys, " + summary.sizeBytes() + " bytes";
+                + " revisions of keys, " + summary.sizeBytes() + " bytes" + describe(etcd);
     }
 
-    private static String restore(List<String> words) throws UsageException, IOException {
+    /** A further line about a snapshot of etcd. */
+    private static String describe(@Nullable EtcdSnapshot etcd) {
+        if (etcd == null) {
+            return "";
+        }
+        return ("\nfrom etcd " + etcd.version()).stripTrailing() + ": compact revision "
+                + etcd.meta().compactScheduled()
+                + ", leases " + etcd.leases().size() + ", users " + etcd.users() + ", roles " + etcd.roles()
+                + ", authentication " + (etcd.authEnabled() ? "on" : "off");
+    }
+
+    private static void warn(@Nullable EtcdSnapshot etcd, Appendable err) throws IOException {
+        for (String warning : etcd == null ? List.<String>of() : etcd.warnings()) {
+            err.append("rollcall: warning: " + PlainText.escape(warning) + "\n");
+        }
+    }
+
+    private static String restore(List<String> words, Progress progress, Appendable err)
+            throws UsageException, IOException {
         Arguments arguments = Arguments.parse(words, RESTORE_FLAGS);
         long bump = arguments.takeBump();
         boolean replace = arguments.takeSwitch(REPLACE);
-        SavedSnapshot snapshot = arguments.takeSwitch(SKIP_HASH)
-                ? SavedSnapshot.openWithoutHashCheck(arguments.file())
-                : SavedSnapshot.open(arguments.file());
+        boolean checkHash = !arguments.takeSwitch(SKIP_HASH);
         RestoreFlags member;
         try {
             member = RestoreFlags.read(arguments.flags().entrySet().stream()
@@ -222,13 +262,21 @@ final class SnapshotFiles {
         } catch (ConfigException e) {
             throw new UsageException(e.line());
         }
+        SavedSnapshot snapshot = SavedSnapshot.open(arguments.file(), checkHash, progress);
+        EtcdSnapshot etcd = snapshot.etcd();
+        if (etcd != null && checkHash && !etcd.hasHash()) {
+            throw new IOException(
+                    arguments.file() + " has no hash at its end, so it is truncated or from a data directory of"
+                            + " etcd: use a file of 'etcdctl snapshot save', or add --" + SKIP_HASH);
+        }
+        warn(etcd, err);
         InitialCluster cluster = InitialCluster.restored(member.name(), member.bootstrap(), snapshot.hash(), bump);
         SavedSnapshot.Restored restored = snapshot.restore(
                 member.dataDir(), new SavedSnapshot.Restore(cluster.identity(), cluster.members(), bump, replace));
         return "created " + member.dataDir() + " for member "
                 + Long.toHexString(cluster.identity().memberId()) + " of the new cluster "
                 + Long.toHexString(cluster.identity().clusterId()) + " at revision "
-                + restored.state().revision()
+                + restored.state().revision() + describe(etcd)
                 + (restored.replaced() == null ? "" : "\nthe former store is in " + restored.replaced());
     }
 }

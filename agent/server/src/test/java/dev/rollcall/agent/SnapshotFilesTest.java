@@ -157,7 +157,8 @@ class SnapshotFilesTest {
             statement.execute("CREATE TABLE t(a)");
         }
         IdentityHashMap<byte[], String> files = new IdentityHashMap<>();
-        files.put(ByteBuffer.allocate(4096).putInt(16, 0xEDDA0CED).array(), "is a snapshot of etcd");
+        files.put(
+                ByteBuffer.allocate(4096).putInt(16, 0xEDDA0CED).array(), "the meta page at byte 0 has a bad checksum");
         files.put(gzip(tar), "is a snapshot of Consul");
         files.put(gzip(snapshot), "is compressed with gzip");
         files.put(tar, "is a tar archive");

@@ -58,6 +58,11 @@ public record KvRow(
                         .value());
     }
 
+    /** A row for a revision without changes, because every revision has an event. It deletes the empty key, which no range contains. */
+    public static KvRow placeholder(long revision) {
+        return new KvRow(revision, 0, NO_VALUE, 0, 0, 0, true, NO_VALUE);
+    }
+
     /** Row id. Rows sorted by id are in revision order. */
     public static long rowId(long main, int sub) {
         return main << SUB_BITS | sub;

@@ -137,8 +137,10 @@ public final class DataDirectory implements AutoCloseable {
         OTHER_STORES.forEach((file, program) -> {
             if (!isUsed(directory) && Files.exists(directory.resolve(file))) {
                 throw new DataDirectoryException("data directory " + directory + " contains the store of " + program
-                        + " (" + file + "), which Rollcall cannot read: use another --data-dir, and copy the keys from"
-                        + " the running " + program + (program.equals("etcd") ? " with 'etcdctl make-mirror'" : ""));
+                        + " (" + file + "), which Rollcall cannot read: use another --data-dir, and "
+                        + (program.equals("etcd")
+                                ? "fill it with 'etcdctl snapshot save' and 'rollcall snapshot restore'"
+                                : "copy the keys with 'rollcall import consul'"));
             }
         });
     }

@@ -1,11 +1,14 @@
 package dev.rollcall.storage.sqlite;
 
+import dev.rollcall.storage.etcd.EtcdSnapshot;
+import dev.rollcall.storage.etcd.Progress;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.row.KvRow;
 import dev.rollcall.storage.row.StateMeta;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -21,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A snapshot file written by {@code etcdctl snapshot save} or {@code rollcall snapshot save}: a state file followed by
- * its SHA-256. The hash may be missing.
+ * its SHA-256, or an {@link EtcdSnapshot}. The hash may be missing.
  */
 public final class SavedSnapshot {
     /** Size of the hash at the end of the file. */
@@ -34,8 +37,12 @@ public final class SavedSnapshot {
 
     private final Path path;
     private final long stateBytes;
+    private final @Nullable EtcdSnapshot etcd;
+    private final Progress progress;
 
-    private SavedSnapshot(Path path, long stateBytes) {
+    private SavedSnapshot(Path path, long stateBytes, @Nullable EtcdSnapshot etcd, Progress progress) {
+        this.etcd = etcd;
+        this.progress = progress;
         this.path = path;
         this.stateBytes = stateBytes;
     }
@@ -73,22 +80,41 @@ public final class SavedSnapshot {
      * @throws IOException if it cannot be read, is another kind of file, or the hash does not match
      */
     public static SavedSnapshot open(Path path) throws IOException {
-        SavedSnapshot snapshot = openWithoutHashCheck(path);
-        if (Files.size(path) > snapshot.stateBytes) {
-            checkHash(path, snapshot.stateBytes);
+        return open(path, true, Progress.NONE);
+    }
+
+    /**
+     * Like {@link #open(Path)}.
+     *
+     * @param checkHash false ignores the hash. The checksums of the rows are still verified
+     * @param progress of this call and of later ones
+     */
+    public static SavedSnapshot open(Path path, boolean checkHash, Progress progress) throws IOException {
+        if (EtcdSnapshot.isOne(path)) {
+            EtcdSnapshot etcd = EtcdSnapshot.read(path, checkHash, progress);
+            return new SavedSnapshot(path, etcd.sizeBytes(), etcd, progress);
+        }
+        SavedSnapshot snapshot = new SavedSnapshot(path, SnapshotHeader.stateBytes(path), null, progress);
+        if (checkHash && Files.size(path) > snapshot.stateBytes) {
+            snapshot.checkHash();
         }
         return snapshot;
     }
 
     /** Like {@link #open}, but ignores the hash. The checksums of the rows are still verified. */
     public static SavedSnapshot openWithoutHashCheck(Path path) throws IOException {
-        return new SavedSnapshot(path, SnapshotHeader.stateBytes(path));
+        return open(path, false, Progress.NONE);
     }
 
-    private static void checkHash(Path path, long stateBytes) throws IOException {
+    /** The content of a snapshot of etcd; null for one of Rollcall. */
+    public @Nullable EtcdSnapshot etcd() {
+        return etcd;
+    }
+
+    private void checkHash() throws IOException {
         try (InputStream in = Files.newInputStream(path)) {
             MessageDigest sha = MessageDigest.getInstance("SHA-256");
-            copyState(path, stateBytes, in, new DigestOutputStream(OutputStream.nullOutputStream(), sha));
+            copyState("checking the hash", in, new DigestOutputStream(OutputStream.nullOutputStream(), sha));
             if (!Arrays.equals(sha.digest(), in.readNBytes(HASH_BYTES))) {
                 throw damaged(path, "it does not match the hash at its end");
             }
@@ -103,6 +129,9 @@ public final class SavedSnapshot {
      * @throws IOException if it cannot be read or is damaged
      */
     public Summary summary() throws IOException {
+        if (etcd != null) {
+            return new Summary(etcd.contentHash(), etcd.meta(), etcd.keyRevisions(), stateBytes);
+        }
         Path scratch = Files.createTempDirectory("rollcall-snapshot");
         try {
             Path copy = scratch.resolve("state-1.db");
@@ -113,15 +142,31 @@ public final class SavedSnapshot {
             }
             try (StateFile file = StateFile.open(copy)) {
                 StateFileImage image = file.image();
-                long[] keys = {0};
-                image.forEachRow(row -> keys[0]++);
-                return new Summary(hash, image.meta(), keys[0], stateBytes);
+                return new Summary(hash, image.meta(), verifyRows(image), stateBytes);
             }
         } catch (DamagedFileException e) {
             throw damaged(path, e.problem());
         } finally {
             RestoreTarget.delete(scratch);
         }
+    }
+
+    /** Returns the number of rows. */
+    private long verifyRows(StateFileImage image) throws IOException {
+        long[] rows = {0};
+        try {
+            image.forEachRow(row -> {
+                rows[0]++;
+                try {
+                    progress.report("verifying the rows", rows[0], Math.max(rows[0], image.expectedRows()));
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e.getMessage(), e);
+                }
+            });
+        } catch (UncheckedIOException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+        return rows[0];
     }
 
     private static IOException damaged(Path path, String problem) {
@@ -150,7 +195,11 @@ public final class SavedSnapshot {
         try (DataDirectory fresh = DataDirectory.open(staging)) {
             Path state = staging.resolve(fresh.stateFileName());
             PrivateFiles.createFile(state);
-            copyTo(state);
+            if (etcd == null) {
+                copyTo(state);
+            } else {
+                EtcdImport.write(etcd, state, progress);
+            }
             try (FileChannel channel = FileChannel.open(state, StandardOpenOption.WRITE)) {
                 channel.force(true);
             }
@@ -164,7 +213,7 @@ public final class SavedSnapshot {
     private StateMeta adapt(Path state, Restore settings) throws IOException {
         try (StateFile file = StateFile.open(state)) {
             StateFileImage image = file.image();
-            image.forEachRow(row -> {});
+            verifyRows(image);
             StateMeta meta = image.meta();
             if (settings.revisionBump() > MAX_REVISION - meta.revision()) {
                 throw new IOException(path + " has revision " + meta.revision() + ": use a --bump-revision of at most "
@@ -180,8 +229,11 @@ public final class SavedSnapshot {
         }
     }
 
-    /** CRC-32C of the whole file, which identifies the snapshot. */
+    /** CRC-32C of the whole file or of etcd's buckets, which identifies the snapshot. */
     public long hash() throws IOException {
+        if (etcd != null) {
+            return etcd.contentHash();
+        }
         try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
             return StateCopy.checksum(channel);
         }
@@ -190,14 +242,15 @@ public final class SavedSnapshot {
     private void copyTo(Path target) throws IOException {
         try (InputStream in = Files.newInputStream(path);
                 OutputStream out = Files.newOutputStream(target)) {
-            copyState(path, stateBytes, in, out);
+            copyState("copying", in, out);
         }
     }
 
-    private static void copyState(Path path, long stateBytes, InputStream in, OutputStream out) throws IOException {
+    private void copyState(String step, InputStream in, OutputStream out) throws IOException {
         byte[] buffer = new byte[BUFFER_BYTES];
         long left = stateBytes;
         while (left > 0) {
+            progress.report(step, stateBytes - left, stateBytes);
             int read = in.readNBytes(buffer, 0, (int) Math.min(buffer.length, left));
             if (read == 0) {
                 throw new IOException(path + " was truncated while it was read");

@@ -34,7 +34,7 @@ final class SnapshotHeader {
         long size = Files.size(path);
         if (!Files.isRegularFile(path)) {
             throw new IOException(path + (Files.isDirectory(path) ? " is a directory" : " is a pipe or device")
-                    + ": name a file that 'rollcall snapshot save' has written");
+                    + ": name a file that 'rollcall snapshot save' or 'etcdctl snapshot save' has written");
         }
         byte[] head;
         try (InputStream in = Files.newInputStream(path)) {
@@ -82,14 +82,9 @@ final class SnapshotHeader {
         if (head.length == 0) {
             return "is empty";
         }
-        if (has(head, 16, "\355\332\014\355")) {
-            return "is a snapshot of etcd, or another bbolt database (restore it with etcd, and copy its keys with"
-                    + " 'etcdctl make-mirror')";
-        }
         if (has(head, 0, "\037\213")) {
             return isOfConsul(path)
-                    ? "is a snapshot of Consul (restore it with Consul, and copy its keys with 'consul kv export' and"
-                            + " 'consul kv import')"
+                    ? "is a snapshot of Consul (restore it with Consul, and copy its keys with 'rollcall import consul')"
                     : "is compressed with gzip (unpack it)";
         }
         if (has(head, 0, "(\265/\375") || has(head, 0, "\3757zXZ") || has(head, 0, "BZh") || has(head, 0, "PK\3\4")) {
@@ -124,7 +119,7 @@ final class SnapshotHeader {
     }
 
     private static IOException other(Path path, String what) {
-        return new IOException(path + " is not a snapshot of Rollcall: it " + what);
+        return new IOException(path + " is not a snapshot of Rollcall or etcd: it " + what);
     }
 
     private static IOException truncated(Path path, String size) {

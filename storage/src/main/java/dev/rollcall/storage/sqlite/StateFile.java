@@ -182,13 +182,10 @@ final class StateFile implements AutoCloseable {
         file.checkpoint();
     }
 
-    /**
-     * Moves the state to a higher revision and compacts it there. Every revision has an event, so this one deletes the empty
-     * key, which no range contains.
-     */
+    /** Moves the state to a higher revision and compacts it there. */
     StateMeta skipTo(long revision, StateMeta from) throws SQLException {
         StateMeta skipped = new StateMeta(from.applied(), from.term(), revision, revision, from.compactFinished());
-        insert(new KvRow(revision, 0, new byte[0], 0, 0, 0, true, new byte[0]));
+        insert(KvRow.placeholder(revision));
         put(skipped);
         rowChecksum.write(statements.putRowChecksum());
         file.commit();
@@ -331,7 +328,8 @@ final class StateFile implements AutoCloseable {
         }
     }
 
-    private void insert(KvRow row) throws SQLException {
+    /** Adds a row to the transaction of the next {@link #flush}. */
+    void insert(KvRow row) throws SQLException {
         statements.kv().insert().setLong(1, row.rowId());
         statements.kv().insert().setBytes(2, row.key());
         statements.kv().insert().setLong(3, row.createRevision());

@@ -146,6 +146,11 @@ final class StateFileImage implements StateImage {
         }
     }
 
+    /** Number of rows that all tables should have; 0 in a file of an older format. */
+    long expectedRows() {
+        return stored == null ? 0 : stored.rows();
+    }
+
     /** Reads the current row with columns rev, key, create_rev, ver, lease, tomb, crc, val. */
     static KvRow kvRow(ResultSet row) throws SQLException {
         long id = row.getLong(1);
