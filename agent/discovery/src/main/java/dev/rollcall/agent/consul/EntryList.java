@@ -32,17 +32,23 @@ public final class EntryList extends ListSource {
 
     @Override
     public Future<List<?>> next() {
-        return pages.next().compose(page -> page.isEmpty() ? Future.succeededFuture(List.of()) : withDetails(page));
+        return pages.next()
+                .compose(page -> withDetails(client, page, pages.revision(), stale))
+                .map(entries -> entries);
     }
 
-    /** Adds the flags and locks of a page, read at the same revision. */
-    private Future<List<?>> withDetails(List<KeyValue> page) {
+    /** Adds the flags and locks to a page of values, read at its revision. */
+    public static Future<List<JsonObject>> withDetails(
+            EtcdClient client, List<KeyValue> page, long revision, boolean stale) {
+        if (page.isEmpty()) {
+            return Future.succeededFuture(List.of());
+        }
         ByteString first = StoreKeys.strip(StoreKeys.VALUES, page.get(0).getKey());
         ByteString last =
                 StoreKeys.strip(StoreKeys.VALUES, page.get(page.size() - 1).getKey());
         TxnRequest request = TxnRequest.newBuilder()
-                .addSuccess(range(StoreKeys.info(first), StoreKeys.info(last)))
-                .addSuccess(range(StoreKeys.lock(first), StoreKeys.lock(last)))
+                .addSuccess(range(StoreKeys.info(first), StoreKeys.info(last), revision, stale))
+                .addSuccess(range(StoreKeys.lock(first), StoreKeys.lock(last), revision, stale))
                 .build();
         return client.call(EtcdMethod.TXN, request, TxnResponse.parser()).map(details -> {
             Map<ByteString, KeyValue> infos = byKey(details, 0, StoreKeys.INFO);
@@ -56,12 +62,12 @@ public final class EntryList extends ListSource {
         });
     }
 
-    private RequestOp range(ByteString first, ByteString last) {
+    private static RequestOp range(ByteString first, ByteString last, long revision, boolean stale) {
         return RequestOp.newBuilder()
                 .setRequestRange(RangeRequest.newBuilder()
                         .setKey(first)
                         .setRangeEnd(KeyRange.after(last))
-                        .setRevision(pages.revision())
+                        .setRevision(revision)
                         .setSerializable(stale))
                 .build();
     }

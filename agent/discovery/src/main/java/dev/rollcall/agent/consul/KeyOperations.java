@@ -22,7 +22,7 @@ import java.util.function.BooleanSupplier;
  */
 public final class KeyOperations {
     /** A write starts again only if another one has changed the lock or the flags of the key, or a compared value. */
-    private static final int MAX_ATTEMPTS = 50;
+    public static final int MAX_ATTEMPTS = 50;
 
     /** Locks whose markers one transaction deletes; less than the default limit of operations. */
     private static final int MAX_DELETED_LOCKS = 100;
@@ -42,7 +42,17 @@ public final class KeyOperations {
 
     /** @param stale whether the data of any member will do */
     public Future<KeyState> read(ByteString key, boolean stale) {
-        return txn(KeyState.request(key, stale)).map(KeyState::of);
+        return read(key, stale, 0);
+    }
+
+    /** @param revision 0 for the current one */
+    public Future<KeyState> read(ByteString key, boolean stale, long revision) {
+        return txn(KeyState.request(key, stale, revision)).map(KeyState::of);
+    }
+
+    /** Reads a key without the bytes of its value, which the store compares with the given ones. */
+    public Future<KeyState> compare(ByteString key, ByteString value, boolean stale, long revision) {
+        return txn(KeyState.requestForWrite(key, value, stale, revision)).map(KeyState::of);
     }
 
     /** Returns whether the condition of the write was met. */
@@ -51,12 +61,11 @@ public final class KeyOperations {
     }
 
     private Future<Boolean> write(KeyWrite write, int attempt) {
-        return txn(KeyState.requestForWrite(write.key(), write.value())).compose(response -> {
-            KeyState state = KeyState.of(response);
+        return compare(write.key(), write.value(), false, 0).compose(state -> {
             KeyWrite.Plan plan = write.plan(state);
             TxnRequest txn = plan.txn();
             if (txn == null) {
-                return requirePermission(write.key()).map(plan.result());
+                return requirePermission(List.of(write.key())).map(plan.result());
             }
             return txn(txn).map(TxnResponse::getSucceeded)
                     .recover(KeyOperations::lostLease)
@@ -70,10 +79,12 @@ public final class KeyOperations {
     }
 
     /** A write that changes nothing needs the permission too. The store checks the branch that does not run. */
-    private Future<?> requirePermission(ByteString key) {
-        return authentication.getAsBoolean()
+    public Future<?> requirePermission(List<ByteString> keys) {
+        return authentication.getAsBoolean() && !keys.isEmpty()
                 ? txn(TxnRequest.newBuilder()
-                        .addFailure(KeyWrite.delete(StoreKeys.value(key)))
+                        .addAllFailure(keys.stream()
+                                .map(key -> KeyWrite.delete(StoreKeys.value(key)))
+                                .toList())
                         .build())
                 : Future.succeededFuture();
     }
@@ -116,7 +127,8 @@ public final class KeyOperations {
         return deleteAll(prefix, 1);
     }
 
-    private Future<Void> deleteAll(ByteString prefix, int attempt) {
+    /** Reads the locks with a prefix, and returns the transaction that deletes all keys with it. */
+    public Future<TxnRequest> deletionOfAll(ByteString prefix) {
         KeyRange range = KeyRange.prefix(StoreKeys.lock(prefix));
         RangeRequest request = RangeRequest.newBuilder()
                 .setKey(range.start())
@@ -125,13 +137,16 @@ public final class KeyOperations {
                 .setLimit(MAX_DELETED_LOCKS)
                 .build();
         return client.call(EtcdMethod.RANGE, request, RangeResponse.parser())
-                .compose(locks -> txn(deletionOfAll(prefix, locks)))
-                .compose(deleted -> {
-                    if (deleted.getSucceeded()) {
-                        return Future.succeededFuture();
-                    }
-                    return attempt < MAX_ATTEMPTS ? deleteAll(prefix, attempt + 1) : Future.failedFuture(contended());
-                });
+                .map(locks -> deletionOfAll(prefix, locks));
+    }
+
+    private Future<Void> deleteAll(ByteString prefix, int attempt) {
+        return deletionOfAll(prefix).compose(this::txn).compose(deleted -> {
+            if (deleted.getSucceeded()) {
+                return Future.succeededFuture();
+            }
+            return attempt < MAX_ATTEMPTS ? deleteAll(prefix, attempt + 1) : Future.failedFuture(contended());
+        });
     }
 
     /** Deletes the markers of these locks, unless there is a newer lock. With too many locks, deletes all markers. */
@@ -162,7 +177,7 @@ public final class KeyOperations {
                 .build();
     }
 
-    private static RefusedOperation contended() {
+    public static RefusedOperation contended() {
         return new RefusedOperation(RefusedOperation.Kind.BUSY, "too many concurrent changes of this key: try again");
     }
 

@@ -28,41 +28,50 @@ public record KeyState(
         @Nullable KeyValue lock,
         @Nullable KeyValue lockDelay) {
 
-    /** Returns the request that reads a key. */
-    static TxnRequest request(ByteString key, boolean serializable) {
+    /** Returns the request that reads a key, at a revision unless that is 0. */
+    static TxnRequest request(ByteString key, boolean serializable, long revision) {
         return TxnRequest.newBuilder()
-                .addAllSuccess(reads(key, false, serializable))
+                .addAllSuccess(reads(key, false, serializable, revision))
                 .build();
     }
 
     /** Returns the request that reads a key before a write. It compares the value in the store, instead of reading it. */
-    static TxnRequest requestForWrite(ByteString key, ByteString value) {
-        List<RequestOp> reads = reads(key, true, false);
-        return TxnRequest.newBuilder()
+    static TxnRequest requestForWrite(ByteString key, ByteString value, boolean serializable, long revision) {
+        List<RequestOp> reads = reads(key, true, serializable, revision);
+        TxnRequest.Builder txn = TxnRequest.newBuilder()
                 .addCompare(Compare.newBuilder()
                         .setKey(StoreKeys.value(key))
                         .setTarget(Compare.CompareTarget.VALUE)
                         .setResult(Compare.CompareResult.EQUAL)
                         .setValue(value))
                 .addAllSuccess(reads)
-                .addAllFailure(reads)
+                .addAllFailure(reads);
+        if (revision != 0) {
+            // Comparisons see the current value only.
+            txn.addCompare(Compare.newBuilder()
+                    .setKey(StoreKeys.value(key))
+                    .setTarget(Compare.CompareTarget.MOD)
+                    .setResult(Compare.CompareResult.LESS)
+                    .setModRevision(revision + 1));
+        }
+        return txn.build();
+    }
+
+    private static List<RequestOp> reads(ByteString key, boolean withoutValue, boolean serializable, long revision) {
+        RangeRequest all = RangeRequest.newBuilder()
+                .setSerializable(serializable)
+                .setRevision(revision)
                 .build();
-    }
-
-    private static List<RequestOp> reads(ByteString key, boolean withoutValue, boolean serializable) {
         return List.of(
-                read(StoreKeys.value(key), withoutValue, serializable),
-                read(StoreKeys.info(key), false, serializable),
-                read(StoreKeys.lock(key), false, serializable),
-                read(StoreKeys.lockDelay(key), false, serializable));
+                read(all, StoreKeys.value(key), withoutValue),
+                read(all, StoreKeys.info(key), false),
+                read(all, StoreKeys.lock(key), false),
+                read(all, StoreKeys.lockDelay(key), false));
     }
 
-    private static RequestOp read(ByteString storeKey, boolean keysOnly, boolean serializable) {
+    private static RequestOp read(RangeRequest options, ByteString storeKey, boolean keysOnly) {
         return RequestOp.newBuilder()
-                .setRequestRange(RangeRequest.newBuilder()
-                        .setKey(storeKey)
-                        .setKeysOnly(keysOnly)
-                        .setSerializable(serializable))
+                .setRequestRange(options.toBuilder().setKey(storeKey).setKeysOnly(keysOnly))
                 .build();
     }
 
@@ -82,8 +91,7 @@ public record KeyState(
     }
 
     /** The id of the session that holds the lock; null if there is none. */
-    @Nullable
-    String holder() {
+    public @Nullable String holder() {
         return lock == null ? null : lock.getValue().toStringUtf8();
     }
 
@@ -91,8 +99,13 @@ public record KeyState(
         return info == null || value == null ? KeyInfo.NONE : KeyInfo.decode(info.getValue());
     }
 
+    /** How often the key was locked. */
+    public long lockIndex() {
+        return keyInfo().lockIndex();
+    }
+
     /** Consul's ModifyIndex: the revision of the last write; 0 for an absent key. */
-    long modifyIndex() {
+    public long modifyIndex() {
         return revisionOf(value);
     }
 

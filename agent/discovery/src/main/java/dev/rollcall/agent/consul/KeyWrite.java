@@ -38,12 +38,12 @@ public record KeyWrite(ByteString key, ByteString value, long flags, Condition c
      * @param result result of the write
      * @param txn transaction that the result depends on; null if nothing has to be written
      */
-    record Plan(boolean result, @Nullable TxnRequest txn) {
+    public record Plan(boolean result, @Nullable TxnRequest txn) {
         private static final Plan REFUSED = new Plan(false, null);
         private static final Plan UNCHANGED = new Plan(true, null);
     }
 
-    Plan plan(KeyState state) {
+    public Plan plan(KeyState state) {
         KeyInfo before = state.keyInfo();
         String holder = state.holder();
         KeyInfo after = new KeyInfo(flags, before.lockIndex());
@@ -127,7 +127,7 @@ public record KeyWrite(ByteString key, ByteString value, long flags, Condition c
                 .build();
     }
 
-    static RequestOp delete(ByteString storeKey) {
+    public static RequestOp delete(ByteString storeKey) {
         return RequestOp.newBuilder()
                 .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(storeKey))
                 .build();

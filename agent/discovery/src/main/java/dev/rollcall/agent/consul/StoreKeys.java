@@ -5,11 +5,11 @@ import com.google.protobuf.ByteString;
 /** Names of the etcd keys that hold Consul's keys and sessions. {@code docs/consul-kv.md} describes the layout. */
 public final class StoreKeys {
     /** Values, exactly as clients wrote them. */
-    static final ByteString VALUES = ByteString.copyFromUtf8("consul/kv/");
+    public static final ByteString VALUES = ByteString.copyFromUtf8("consul/kv/");
     /** {@link KeyInfo} of keys that have flags or were locked. */
     static final ByteString INFO = ByteString.copyFromUtf8("consul/kv-info/");
     /** Session id of the lock holder, under the lease of the session. */
-    static final ByteString LOCKS = ByteString.copyFromUtf8("consul/kv-lock/");
+    public static final ByteString LOCKS = ByteString.copyFromUtf8("consul/kv-lock/");
     /** Present while the lock-delay of a key prevents new locks, and while a session with a lock-delay holds the lock. */
     static final ByteString LOCK_DELAYS = ByteString.copyFromUtf8("consul/kv-lock-delay/");
     /** {@link Session}s, each under its lease. */
@@ -21,7 +21,7 @@ public final class StoreKeys {
         return VALUES.concat(key);
     }
 
-    static ByteString info(ByteString key) {
+    public static ByteString info(ByteString key) {
         return INFO.concat(key);
     }
 
@@ -29,7 +29,7 @@ public final class StoreKeys {
         return LOCKS.concat(key);
     }
 
-    static ByteString lockDelay(ByteString key) {
+    public static ByteString lockDelay(ByteString key) {
         return LOCK_DELAYS.concat(key);
     }
 
@@ -38,7 +38,7 @@ public final class StoreKeys {
     }
 
     /** Returns a Consul key without the prefix of its etcd key. */
-    static ByteString strip(ByteString prefix, ByteString storeKey) {
+    public static ByteString strip(ByteString prefix, ByteString storeKey) {
         return storeKey.substring(prefix.size());
     }
 }

@@ -174,6 +174,15 @@ public final class JsonBody {
         return number.intValue();
     }
 
+    /** Returns the bits of a number from 0 to 2^64-1. */
+    public long unsigned(String name) {
+        try {
+            return Long.parseUnsignedLong(get(name, Number.class, "a number", 0).toString());
+        } catch (NumberFormatException outOfRange) {
+            throw invalid(name, "a whole number from 0 to 2^64-1");
+        }
+    }
+
     /** Returns a duration: a text such as {@code 10s}, or a number of nanoseconds. Zero if it is missing or negative. */
     public Duration duration(String name) {
         Object value = read(name);

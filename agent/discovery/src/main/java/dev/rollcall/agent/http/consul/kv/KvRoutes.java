@@ -9,6 +9,7 @@ import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.consul.AgentSessions;
 import dev.rollcall.agent.consul.RangeWatches;
 import dev.rollcall.agent.consul.Sessions;
+import dev.rollcall.agent.consul.txn.Transactions;
 import dev.rollcall.agent.http.AllowedMethods;
 import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.body.BodyMemory;
@@ -30,7 +31,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes of Consul's key-value API, {@code /v1/kv}, and session API, {@code /v1/session}. Keys and sessions are stored in
+ * Routes of Consul's key-value API, {@code /v1/kv} and {@code /v1/txn}, and session API, {@code /v1/session}. Keys and sessions are stored in
  * etcd keys, so that all agents and etcd clients see them. One object can serve the routers of several event loops; its
  * limits apply to all of them together.
  */
@@ -38,10 +39,14 @@ public final class KvRoutes {
     /** Consul's default limit of a value. */
     static final int MAX_VALUE_BYTES = 512 << 10;
 
+    private static final String TXN = "/v1/txn";
     private static final CrossOriginFilter ORIGINS = new CrossOriginFilter(ConsulResponse::error);
 
     private final String datacenter;
     private final BodyMemory memory;
+    /** Apart from {@link #memory}, because a transaction keeps its body while it waits for the memory of its results. */
+    private final BodyMemory txnMemory;
+
     private final Vertx vertx;
     private final Gate gate;
     private final Stores stores;
@@ -63,7 +68,7 @@ public final class KvRoutes {
     public record Stores(Backend clients, Backend anonymous, boolean readsAreOpen, List<Backend> renewers) {}
 
     /** The handlers of requests with the same permissions. */
-    private record Handlers(KeyHandlers keys, SessionHandlers sessions) {}
+    private record Handlers(KeyHandlers keys, SessionHandlers sessions, TxnHandler transactions) {}
 
     /**
      * Creates the routes and begins to renew the sessions of this agent.
@@ -92,6 +97,7 @@ public final class KvRoutes {
         this.node = node;
         this.datacenter = datacenter;
         this.memory = new BodyMemory(valueBytes);
+        this.txnMemory = new BodyMemory(valueBytes / 4);
         this.agentSessions = new AgentSessions(
                 vertx,
                 stores.renewers().stream()
@@ -112,7 +118,13 @@ public final class KvRoutes {
                 blockingQueries, watches, backend, () -> table.isOutdated() ? Math.max(1, table.ageMs()) : 0);
         return new Handlers(
                 new KeyHandlers(client, gate::isAuthenticationEnabled, sessions, queries, memory),
-                new SessionHandlers(client, sessions, queries, memory));
+                new SessionHandlers(client, sessions, queries, memory),
+                new TxnHandler(
+                        new Transactions(client, gate::isAuthenticationEnabled, sessions),
+                        gate,
+                        queries,
+                        txnMemory,
+                        memory));
     }
 
     private Handlers handlers(RoutingContext context) {
@@ -128,7 +140,7 @@ public final class KvRoutes {
 
     /** Returns the memory of values in incomplete requests and unsent responses. */
     public long valueBytes() {
-        return memory.heldBytes();
+        return memory.heldBytes() + txnMemory.heldBytes();
     }
 
     /** Stops renewing the sessions of this agent. They end soon after, unless the agent starts again. */
@@ -142,6 +154,9 @@ public final class KvRoutes {
         mount(router, "/v1/kv/*", HttpMethod.PUT, (to, context) -> to.keys().put(context));
         mount(router, "/v1/kv/*", HttpMethod.DELETE, (to, context) -> to.keys().delete(context));
         refuseOtherMethods(router, "/v1/kv/*", HttpMethod.GET, HttpMethod.PUT, HttpMethod.DELETE);
+        mount(router, TXN, HttpMethod.PUT, (to, context) -> to.transactions().handle(context))
+                .handler(TxnHandler::resume);
+        refuseOtherMethods(router, TXN, HttpMethod.PUT);
         mountSession(router, "create", HttpMethod.PUT, SessionHandlers::create);
         mountSession(router, "renew/*", HttpMethod.PUT, SessionHandlers::renew);
         mountSession(router, "destroy/*", HttpMethod.PUT, SessionHandlers::destroy);
@@ -157,7 +172,7 @@ public final class KvRoutes {
         refuseOtherMethods(router, path, method);
     }
 
-    private void mount(Router router, String path, HttpMethod method, BiConsumer<Handlers, RoutingContext> handler) {
+    private Route mount(Router router, String path, HttpMethod method, BiConsumer<Handlers, RoutingContext> handler) {
         Route route = router.route(method, path).failureHandler(context -> {
             gate.storeRefusals().noteFailure(context);
             ConsulErrors.send(context, MAX_VALUE_BYTES);
@@ -166,7 +181,8 @@ public final class KvRoutes {
         if (!read) {
             route.handler(ORIGINS);
         }
-        if (!read || !stores.readsAreOpen()) {
+        // Only its body shows whether a transaction writes.
+        if (!(read || path.equals(TXN)) || !stores.readsAreOpen()) {
             // The store checks credentials itself.
             route.handler(context -> {
                 if (gate.caller(context).hasCredentials() || gate.actsAsAgent(context)) {
@@ -178,7 +194,7 @@ public final class KvRoutes {
                 }
             });
         }
-        route.handler(CommonParameters::check).handler(context -> {
+        return route.handler(CommonParameters::check).handler(context -> {
             CommonParameters.requireDatacenter(context, datacenter);
             handler.accept(handlers(context), context);
         });

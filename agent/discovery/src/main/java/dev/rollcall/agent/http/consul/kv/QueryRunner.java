@@ -68,14 +68,19 @@ public final class QueryRunner {
         }
     }
 
+    /** Returns the mode of a query that does not block. */
+    Mode immediate(RoutingContext context) {
+        long ageMs = outdatedMs.getAsLong();
+        boolean stale = context.request().params().contains("stale") && CommonParameters.accepts(context, ageMs);
+        return new Mode(stale, 0, 0, stale ? ageMs : 0);
+    }
+
     /** @param keys keys whose changes end a blocking query */
     public void run(RoutingContext context, List<KeyRange> keys, Query query) {
         BlockingParameters blocking = BlockingParameters.parse(context);
         // An index above 2^63, which is negative here, is no revision: the response has a valid one.
         if (blocking.index() <= 0) {
-            long ageMs = outdatedMs.getAsLong();
-            boolean stale = context.request().params().contains("stale") && CommonParameters.accepts(context, ageMs);
-            query.respond(new Mode(stale, 0, 0, stale ? ageMs : 0)).onFailure(context::fail);
+            query.respond(immediate(context)).onFailure(context::fail);
             return;
         }
         long index = blocking.index();

@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 /** Encodes a list as JSON, and reads each part from the store when it is due. */
 public final class StoreList {
     /** Memory reserved for a part. */
-    private static final long PART_BYTES = 2 << 20;
+    static final long PART_BYTES = 2 << 20;
 
     private StoreList() {}
 

@@ -234,11 +234,10 @@ class KvRoutesTest {
         Response method = Await.value(agent.send(HttpMethod.POST, "/v1/kv/a", Map.of(), Buffer.buffer()));
         assertEquals(405, method.status());
         assertEquals("OPTIONS,GET,PUT,DELETE", method.headers().get("Allow"));
-        assertEquals(404, agent.put("/v1/txn", "[]").status());
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"/v1/kv/a", "/v1/session/create"})
+    @ValueSource(strings = {"/v1/kv/a", "/v1/txn", "/v1/session/create"})
     void refusesWritesOfOtherOrigins(String path) {
         Response response = Await.value(
                 agent.send(HttpMethod.PUT, path, Map.of("Origin", "http://evil.example"), Buffer.buffer("x")));

@@ -108,6 +108,14 @@ class TokenTest {
     }
 
     @Test
+    void transactionsHaveThePermissionsOfTheirToken() {
+        String set = TxnTest.body(List.of(TxnTest.op("set", "a", "1")));
+        assertEquals(403, agent.put("/v1/txn", set).status());
+        assertEquals(200, agent.put("/v1/txn?token=" + token, set).status());
+        assertEquals(403, agent.put("/v1/txn?token=x", set).status());
+    }
+
+    @Test
     void acceptsTheTokenOfTheVertxClient() {
         ConsulClient client = ConsulClient.create(
                 agent.vertx,

@@ -1,0 +1,141 @@
+package dev.rollcall.agent.http.consul.kv;
+
+import dev.rollcall.agent.access.Gate;
+import dev.rollcall.agent.consul.txn.Operation;
+import dev.rollcall.agent.consul.txn.Outcome;
+import dev.rollcall.agent.consul.txn.Results;
+import dev.rollcall.agent.consul.txn.Transactions;
+import dev.rollcall.agent.http.PartStream;
+import dev.rollcall.agent.http.body.BodyMemory;
+import dev.rollcall.agent.http.body.BodyReader;
+import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.agent.http.consul.common.ConsulResponse;
+import dev.rollcall.storage.api.EtcdError;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.RoutingContext;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/** Handler of {@code /v1/txn}. */
+final class TxnHandler {
+    private static final String PENDING = TxnHandler.class.getName();
+
+    private final Transactions transactions;
+    private final Gate gate;
+    private final QueryRunner queries;
+    private final BodyMemory bodyMemory;
+    private final BodyMemory resultMemory;
+    private final BodyReader bodies;
+
+    TxnHandler(
+            Transactions transactions, Gate gate, QueryRunner queries, BodyMemory bodyMemory, BodyMemory resultMemory) {
+        this.transactions = transactions;
+        this.gate = gate;
+        this.queries = queries;
+        this.bodyMemory = bodyMemory;
+        this.resultMemory = resultMemory;
+        this.bodies = new BodyReader(bodyMemory, KvRoutes.MAX_VALUE_BYTES);
+    }
+
+    void handle(RoutingContext context) {
+        bodies.read(context, body -> {
+                    List<Operation> operations = TxnBody.parse(body);
+                    if (operations.stream().noneMatch(Operation::isWrite)) {
+                        return read(context, operations);
+                    }
+                    if (gate.caller(context).hasCredentials() || gate.actsAsAgent(context)) {
+                        return write(context, operations);
+                    }
+                    int bytes = body.length;
+                    context.put(PENDING, (Runnable) () -> bodyMemory
+                            .hold(bytes, () -> write(context, operations))
+                            .onFailure(context::fail));
+                    gate.identifyWriter(context);
+                    return Future.succeededFuture();
+                })
+                .onFailure(context::fail);
+    }
+
+    /** The next handler, after the gate has let a write without credentials pass. */
+    static void resume(RoutingContext context) {
+        context.<Runnable>remove(PENDING).run();
+    }
+
+    private Future<Void> write(RoutingContext context, List<Operation> operations) {
+        return transactions
+                .run(operations, false)
+                .recover(cause -> Future.failedFuture(
+                        EtcdError.TOO_MANY_OPS.matches(cause)
+                                ? new RejectedException(
+                                        413,
+                                        "Transaction needs more operations than the store permits: split it, or raise"
+                                                + " --max-txn-ops of the store to 1024")
+                                : cause))
+                .compose(outcome -> respond(context, outcome, new JsonObject()));
+    }
+
+    private Future<Void> read(RoutingContext context, List<Operation> operations) {
+        QueryRunner.Mode mode = queries.immediate(context);
+        return transactions.run(operations, mode.stale()).compose(outcome -> {
+            // As in Consul, there is no index, because a transaction cannot block.
+            context.response()
+                    .putHeader("X-Consul-KnownLeader", Boolean.toString(mode.outdatedMs() == 0))
+                    .putHeader("X-Consul-LastContact", Long.toString(mode.outdatedMs()));
+            return respond(
+                    context,
+                    outcome,
+                    new JsonObject()
+                            .put("Index", 0)
+                            .put("LastContact", TimeUnit.MILLISECONDS.toNanos(mode.outdatedMs()))
+                            .put("KnownLeader", mode.outdatedMs() == 0)
+                            .put("ConsistencyLevel", ""));
+        });
+    }
+
+    /** @param meta the fields that follow the results and the errors */
+    private Future<Void> respond(RoutingContext context, Outcome outcome, JsonObject meta) {
+        Results results = outcome.results();
+        if (results == null) {
+            List<JsonObject> errors = outcome.failures().stream()
+                    .map(failure ->
+                            new JsonObject().put("OpIndex", failure.index()).put("What", failure.text()))
+                    .toList();
+            context.response().setStatusCode(409);
+            ConsulResponse.json(
+                    context,
+                    new JsonObject().putNull("Results").put("Errors", errors).mergeIn(meta));
+            return Future.succeededFuture();
+        }
+        String end =
+                "]," + new JsonObject().putNull("Errors").mergeIn(meta).encode().substring(1);
+        return PartStream.send(context, () -> bodyMemory.queued() + resultMemory.queued() > 0, stream -> {
+            Supplier<Future<Void>> part =
+                    () -> results.next().compose(entries -> send(context, stream, entries, results.isDone(), end));
+            // The response to a write that has succeeded should not wait for memory, and fail.
+            return results.isSmall() ? part.get() : resultMemory.hold(StoreList.PART_BYTES, part);
+        });
+    }
+
+    private static Future<Void> send(
+            RoutingContext context, PartStream stream, List<JsonObject> entries, boolean last, String end) {
+        if (entries.isEmpty() && !last) {
+            return Future.succeededFuture();
+        }
+        boolean first = !context.response().headWritten();
+        if (first) {
+            ConsulResponse.jsonHead(context);
+        }
+        boolean pretty = context.request().params().contains("pretty");
+        String before = first ? "{\"Results\":[" : entries.isEmpty() ? "" : ",";
+        return stream.write(
+                Buffer.buffer(entries.stream()
+                        .map(entry -> JsonObject.of("KV", entry))
+                        .map(result -> pretty ? result.encodePrettily() : result.encode())
+                        .collect(Collectors.joining(",", before, last ? end : ""))),
+                last);
+    }
+}
