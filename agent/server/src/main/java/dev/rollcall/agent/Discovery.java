@@ -27,8 +27,10 @@ import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.agent.xds.XdsService;
 import dev.rollcall.registry.Registry;
+import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.history.History;
+import dev.rollcall.registry.local.LocalNode;
 import dev.rollcall.registry.local.LocalServicesOptions;
 import dev.rollcall.registry.local.Reconfiguration;
 import dev.rollcall.registry.model.AgentIdentity;
@@ -45,6 +47,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -140,6 +143,9 @@ final class Discovery {
                         vertx, role::upstream, config.tls().members(), heap.forwardedQueries(), users::lookupToken));
         this.history = new History(vertx, store, agentId, mayHoldStore, registry.table());
         MemberList members = new MemberList(own, probes);
+        LocalNode node = registry.services().node();
+        var unused = node.configure(config.discovery().node());
+        Supplier<Nodes.Host> self = () -> new Nodes.Host(agentId, hostAddress, Nodes.Agent.ALIVE, node.state(), 0);
         this.operations = new RemoteOperations(
                 vertx,
                 config,
@@ -147,6 +153,7 @@ final class Discovery {
                 registry,
                 history,
                 new RemoteOperations.Stores(store, lookups, members::get),
+                self,
                 gate,
                 metrics);
         // Blocking queries and event streams leave an eighth of the connections to other requests.
@@ -165,7 +172,7 @@ final class Discovery {
         DiscoveryRoutes lists = new DiscoveryRoutes(
                 registry,
                 catalog,
-                dns.serve(registry.table(), catalog.names(), datacenter, gate.readableByDns(vertx)),
+                dns.serve(registry.table(), catalog.names(operations.nodes()), datacenter, gate.readableByDns(vertx)),
                 new AgentView(
                         agentId,
                         config.identity().role().name().toLowerCase(Locale.ROOT),
@@ -178,8 +185,17 @@ final class Discovery {
         ConsulRoutes consul = new ConsulRoutes(
                 registry,
                 operations.external(),
+                operations.externalNodes(),
+                operations.nodes(),
                 catalog,
-                new AgentInfo(agentId, datacenter, role::holdsStore, () -> hostAddress, members::get),
+                new AgentInfo(
+                        agentId,
+                        config.identity().hostName(),
+                        datacenter,
+                        role::holdsStore,
+                        self,
+                        members::get,
+                        config.discovery().dns()),
                 blockingQueries,
                 gate);
         this.routes = List.of(
@@ -340,6 +356,7 @@ final class Discovery {
         dns.setHostAddress(address);
         if (address != null) {
             hostAddress = address;
+            operations.nodes().selfChanged();
         }
         registry.services().setHostAddress(address);
         if (address == null || HostAddress.isLoopback(address)) {

@@ -10,13 +10,19 @@ import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.agents.AgentList;
 import dev.rollcall.registry.agents.AgentRecord;
+import dev.rollcall.registry.agents.NodeList;
+import dev.rollcall.registry.agents.Nodes;
+import dev.rollcall.registry.agents.ServerList;
 import dev.rollcall.registry.agents.VanishedAgents;
 import dev.rollcall.registry.history.History;
 import dev.rollcall.registry.local.ExternalChecker;
+import dev.rollcall.registry.local.ExternalNodes;
 import dev.rollcall.registry.local.ExternalServices;
 import dev.rollcall.registry.local.InstanceRequests;
+import dev.rollcall.registry.local.LocalNode;
 import dev.rollcall.registry.local.Presence;
 import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Future;
@@ -38,6 +44,9 @@ final class RemoteOperations {
     private final History history;
     private final KeyValue reader;
     private final ExternalServices external;
+    private final ExternalNodes externalNodes;
+    private final NodeList nodes;
+    private final LocalNode node;
     private final Presence presence;
     private final InstanceRoutes instanceRoutes;
     private final AgentListRoutes agentRoutes;
@@ -58,6 +67,7 @@ final class RemoteOperations {
             Registry registry,
             History history,
             Stores stores,
+            Supplier<Nodes.Host> self,
             Gate gate,
             Metrics metrics) {
         this.config = config;
@@ -86,13 +96,14 @@ final class RemoteOperations {
                 external,
                 config.identity().agentId(),
                 gate);
+        Supplier<Future<JsonArray>> members = () -> membersAreAgents()
+                .compose(yes -> yes ? stores.members().get() : Future.succeededFuture(new JsonArray()));
         this.agentRoutes = new AgentListRoutes(
-                new AgentList(reader, loop::currentTimeMillis, maxBytes),
-                presence,
-                () -> membersAreAgents()
-                        .compose(yes -> yes ? stores.members().get() : Future.succeededFuture(new JsonArray())),
-                table::isOutdated,
-                gate);
+                new AgentList(reader, loop::currentTimeMillis, maxBytes), presence, members, table::isOutdated, gate);
+        this.externalNodes = new ExternalNodes(loop, reader, external);
+        this.node = registry.services().node();
+        this.nodes =
+                new NodeList(loop, reader, new ServerList(members, loop::nanoTime), self, table::isOutdated, maxBytes);
         metrics.gauge(
                 "rollcall_agents_alive",
                 "Agents that renew their lease; 0 unless this agent records the history.",
@@ -119,13 +130,29 @@ final class RemoteOperations {
         return external;
     }
 
+    ExternalNodes externalNodes() {
+        return externalNodes;
+    }
+
+    NodeList nodes() {
+        return nodes;
+    }
+
     void mountOn(Router router) {
         instanceRoutes.mountOn(router);
         agentRoutes.mountOn(router);
     }
 
-    /** A cluster without services and client agents has no keys of its own. Until then, the member list names its agents. */
+    /** A cluster without services, client agents and settings of nodes has no keys of its own. Until then, the member list names its agents. */
     void start(EndpointTable table) {
+        Runnable nodeChanged = () -> {
+            nodes.selfChanged();
+            if (!node.state().equals(NodeState.NONE)) {
+                presence.start();
+            }
+        };
+        node.onChange(nodeChanged);
+        nodeChanged.run();
         history.firstInstance().onSuccess(found -> presence.start());
         if (config.identity().role() != ConfiguredRole.VOTER) {
             table.ready().onSuccess(ready -> {

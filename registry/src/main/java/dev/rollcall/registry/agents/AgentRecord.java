@@ -4,6 +4,7 @@ import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonSize;
+import dev.rollcall.registry.model.NodeState;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -40,7 +41,8 @@ public record AgentRecord(
         int instances,
         List<String> uses,
         boolean usesMore,
-        @Nullable Instant vanished) {
+        @Nullable Instant vanished,
+        NodeState node) {
     public static final String PREFIX = "rollcall/agents/";
     public static final String ALIVE = "/alive";
 
@@ -50,7 +52,7 @@ public record AgentRecord(
     /** How long an agent that has vanished stays listed. */
     public static final Duration VANISHED_FOR = Duration.ofHours(1);
 
-    private static final int MAX_CHARACTERS = 160 << 10;
+    private static final int MAX_CHARACTERS = 288 << 10;
 
     /**
      * Returns the prefix that the agents of a user write.
@@ -72,12 +74,11 @@ public record AgentRecord(
     }
 
     public String encode() {
-        return toJson().put("uses", new JsonArray(uses))
-                .put("usesMore", usesMore)
-                .encode();
+        JsonObject json = toJson().put("uses", new JsonArray(uses)).put("usesMore", usesMore);
+        return (node.equals(NodeState.NONE) ? json : json.put("node", new JsonObject(node.encode()))).encode();
     }
 
-    /** Returns the record without its uses. */
+    /** Returns the record without its uses and its node. */
     public JsonObject toJson() {
         JsonObject json = new JsonObject()
                 .put("id", id)
@@ -110,7 +111,8 @@ public record AgentRecord(
                     json.getInteger("instances"),
                     names(json, "uses"),
                     json.getBoolean("usesMore", false),
-                    json.containsKey("vanished") ? Instant.parse(json.getString("vanished")) : null);
+                    json.containsKey("vanished") ? Instant.parse(json.getString("vanished")) : null,
+                    NodeState.decode(json.getJsonObject("node", new JsonObject())));
         } catch (DecodeException
                 | ClassCastException
                 | NullPointerException
@@ -134,9 +136,20 @@ public record AgentRecord(
                 .toList();
     }
 
-    /** Returns the record with other values of what a reader decides, and without its uses. */
+    /** Returns the record with other values of what a reader decides, and without its uses and its node. */
     public AgentRecord shown(String newRole, List<String> readable) {
         return new AgentRecord(
-                id, address, newRole, zone, version, started, readable, instances, List.of(), usesMore, vanished);
+                id,
+                address,
+                newRole,
+                zone,
+                version,
+                started,
+                readable,
+                instances,
+                List.of(),
+                usesMore,
+                vanished,
+                NodeState.NONE);
     }
 }

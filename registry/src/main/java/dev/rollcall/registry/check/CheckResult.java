@@ -2,6 +2,7 @@ package dev.rollcall.registry.check;
 
 import dev.rollcall.net.text.PlainText;
 import java.util.stream.Collectors;
+import org.apiguardian.api.API;
 
 /**
  * Result of one probe.
@@ -76,7 +77,8 @@ public record CheckResult(Outcome outcome, String output) {
     }
 
     /** Returns the first line of the output, for log lines and the instance record. */
-    String summary() {
+    @API(status = API.Status.INTERNAL)
+    public String summary() {
         int end = output.indexOf('\n');
         return truncated(end < 0 ? output : output.substring(0, end).strip(), MAX_SUMMARY);
     }

@@ -7,6 +7,7 @@ import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.Status;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,6 +40,9 @@ final class HealthCheck {
     private @Nullable CheckResult last;
     /** Output of the first result, or of the one that changed the status. */
     private String reason;
+
+    /** Output of the first result since the check passes. Later ones would each cause a write. */
+    private String passingOutput = "";
 
     private @Nullable String problem;
     private boolean started;
@@ -124,6 +128,9 @@ final class HealthCheck {
             redefined = true;
             reason = "not checked yet";
         }
+        if (!before.action().equals(newDefinition.action()) || !before.notes().equals(newDefinition.notes())) {
+            passingOutput = "";
+        }
         state = state.withThresholds(newDefinition.rise(), newDefinition.fall());
         if (!before.action().equals(newDefinition.action())
                 || !before.interval().equals(newDefinition.interval())
@@ -192,9 +199,14 @@ final class HealthCheck {
     }
 
     /** Continues a probed check with the status that another agent has found, unless results of this one have replaced it. */
-    void takeOver(Status status) {
+    void takeOver(CheckSummary stored) {
         if (source instanceof ProbeSchedule && (last == null || state.status() == Status.STARTING)) {
-            state = state.with(status);
+            state = state.with(stored.status());
+        }
+        if (source instanceof ProbeSchedule
+                && status() == Status.PASSING
+                && !stored.output().isEmpty()) {
+            passingOutput = stored.output();
         }
     }
 
@@ -262,7 +274,24 @@ final class HealthCheck {
         String name =
                 definition.name().isEmpty() && withTarget ? definition.action().publicTarget() : definition.name();
         return new CheckSummary(
-                definition.id(), PlainText.escape(name), definition.type().text(), status());
+                definition.id(),
+                PlainText.escape(name),
+                definition.type().text(),
+                status(),
+                withTarget ? passingOutput : "");
+    }
+
+    /** @param withOutput false to conceal notes and output */
+    NodeState.Check ofNode(boolean withOutput) {
+        CheckSummary summary = summary(withOutput);
+        String output = status() == Status.PASSING ? passingOutput : reason;
+        return new NodeState.Check(
+                id(),
+                summary.name(),
+                summary.type(),
+                status(),
+                withOutput ? CheckResult.escapeLines(definition.notes()) : "",
+                withOutput ? output : "");
     }
 
     private void handleResult(CheckResult result) {
@@ -301,13 +330,19 @@ final class HealthCheck {
         }
     }
 
-    /** Returns whether this is the first result or the status has changed. */
+    /** Returns whether this is the first result, or the status or {@link #passingOutput} has changed. */
     private boolean set(CheckResult result, CheckState next) {
         Status before = status();
         boolean first = last == null || redefined;
         redefined = false;
         last = probes.toKeep(result);
         state = next;
+        if (status() != Status.PASSING) {
+            passingOutput = "";
+        } else if (passingOutput.isEmpty() && result.outcome() == Outcome.PASS) {
+            passingOutput = result.summary();
+            first |= !passingOutput.isEmpty();
+        }
         if (status() != before) {
             since = Instant.ofEpochMilli(loop.currentTimeMillis());
         } else if (!first) {

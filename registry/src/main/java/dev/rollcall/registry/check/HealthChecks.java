@@ -5,6 +5,7 @@ import dev.rollcall.registry.loop.Loop;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.Status;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -181,7 +182,7 @@ public final class HealthChecks {
         for (HealthCheck check : checks) {
             stored.stream()
                     .filter(summary -> summary.id().equals(check.id()) && summary.status() != Status.DRAINING)
-                    .forEach(summary -> check.takeOver(summary.status()));
+                    .forEach(check::takeOver);
         }
     }
 
@@ -267,6 +268,12 @@ public final class HealthChecks {
                         + (worst == Status.WARNING ? "warns" : "does not pass"))
                 .findFirst()
                 .orElse("");
+    }
+
+    /** Like {@link #summaries}, for the checks of a node. */
+    @API(status = API.Status.INTERNAL)
+    public List<NodeState.Check> ofNode(boolean withOutputs) {
+        return checks.stream().map(check -> check.ofNode(withOutputs)).toList();
     }
 
     /** Returns the state of each check. */

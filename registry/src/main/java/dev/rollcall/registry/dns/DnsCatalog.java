@@ -6,7 +6,7 @@ import io.vertx.core.Future;
 import java.util.List;
 import org.apiguardian.api.API;
 
-/** The two questions of DNS that concern all services. Thread-safe. */
+/** The questions of DNS that concern all services, or nodes. Thread-safe. */
 @API(status = API.Status.INTERNAL)
 public interface DnsCatalog {
     /** Returns the instances at an IP address in its canonical form. */
@@ -14,6 +14,16 @@ public interface DnsCatalog {
 
     /** Whether any instance has a tag, which decides whether a name such as {@code _canary.service} exists. */
     Future<Boolean> hasTag(String tag);
+
+    /** Returns a node as one instance with its address and its metadata; none if it is unknown. */
+    default Future<List<Instance>> node(String name) {
+        return Future.succeededFuture(List.of());
+    }
+
+    /** Returns the instances of the service {@code consul} that have no record: the agents that hold the store. */
+    default Future<List<Instance>> servers() {
+        return Future.succeededFuture(List.of());
+    }
 
     /** Answers from a table that holds all services. */
     static DnsCatalog of(EndpointTable table) {

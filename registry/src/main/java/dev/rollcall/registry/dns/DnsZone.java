@@ -144,10 +144,11 @@ public final class DnsZone {
         if (name.equals(serverName())) {
             return existing(question, domain, new RecordSet(serverRecords(question.ttlSeconds(), question.type())));
         }
-        List<String> labels =
-                List.of(name.substring(0, name.length() - domain.length() - 1).split("\\.", -1));
-        int datacenter = datacenterAt(labels);
-        EndpointGroup group = group(question.data(), labels.subList(0, datacenter));
+        List<String> labels = labels(name);
+        int kind = NodeNames.kindAt(labels);
+        int datacenter = kind < 0 ? datacenterAt(labels) : kind + 1;
+        EndpointGroup group =
+                kind < 0 ? group(question.data(), labels.subList(0, datacenter)) : host(question, labels, kind);
         if (group == unknown) {
             return DnsAnswer.error(DnsResponseCode.SERVFAIL, name, question.type());
         }
@@ -163,6 +164,38 @@ public final class DnsZone {
             datacenterListener.accept(labels.get(datacenter));
         }
         return existing(question, domain, found);
+    }
+
+    private List<String> labels(String name) {
+        return List.of(name.substring(0, name.length() - domain.length() - 1).split("\\.", -1));
+    }
+
+    /** Whether a name of this domain is in another datacenter, or is one of the servers. Another Consul knows these better. */
+    @API(status = API.Status.INTERNAL)
+    public boolean isOfOtherCluster(String name, String ownDatacenter) {
+        if (!contains(name) || name.equals(domain) || name.equals(serverName())) {
+            return false;
+        }
+        List<String> labels = labels(name);
+        int kind = NodeNames.kindAt(labels);
+        int datacenter = kind < 0 ? datacenterAt(labels) : kind + 1;
+        int service = labels.lastIndexOf(SERVICE);
+        return (datacenter > 0
+                        && datacenter < labels.size()
+                        && !labels.get(datacenter).equals(ownDatacenter))
+                || (service > 0 && labels.get(service - 1).equals(QueryData.SERVERS));
+    }
+
+    /** A host has no port, and so no SRV record. */
+    private @Nullable EndpointGroup host(Question question, List<String> labels, int kind) {
+        if (kind == 0) {
+            return noEndpoints;
+        }
+        List<Instance> found = NodeNames.find(question.data(), labels, kind);
+        if (found.isEmpty()) {
+            return null;
+        }
+        return question.type().equals(DnsRecordType.SRV) ? noEndpoints : new EndpointGroup(found, serviceSuffix);
     }
 
     private List<DnsRecord> apexRecords(Question question) {

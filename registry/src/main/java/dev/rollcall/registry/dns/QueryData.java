@@ -2,6 +2,7 @@ package dev.rollcall.registry.dns;
 
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
 import java.util.HashMap;
 import java.util.List;
@@ -13,6 +14,9 @@ import java.util.function.Function;
  * {@link Pending}, and is kept for the next attempt.
  */
 final class QueryData {
+    /** The service of {@link DnsCatalog#servers}. */
+    static final String SERVERS = "consul";
+
     private final Function<String, Future<Lookup.Found>> lookup;
     private final DnsCatalog catalog;
     private final long serial;
@@ -40,7 +44,17 @@ final class QueryData {
     }
 
     Lookup.Found service(String name) {
-        return read("", name, lookup);
+        Lookup.Found found = read("", name, lookup);
+        return name.equals(SERVERS) && found.view().instances().isEmpty()
+                ? new Lookup.Found(
+                        ServiceView.of(name, 0, read("servers ", "", none -> catalog.servers())),
+                        found.version(),
+                        false)
+                : found;
+    }
+
+    List<Instance> node(String name) {
+        return read("node ", name, catalog::node);
     }
 
     List<Instance> at(String address) {

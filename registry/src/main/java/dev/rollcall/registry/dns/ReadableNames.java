@@ -21,6 +21,18 @@ record ReadableNames(DnsCatalog all, Function<String, Future<Boolean>> readable)
                                 .toList()));
     }
 
+    @Override
+    public Future<List<Instance>> node(String name) {
+        return readable.apply(QueryData.SERVERS)
+                .compose(shown -> shown ? all.node(name) : Future.succeededFuture(List.of()));
+    }
+
+    @Override
+    public Future<List<Instance>> servers() {
+        return readable.apply(QueryData.SERVERS)
+                .compose(shown -> shown ? all.servers() : Future.succeededFuture(List.of()));
+    }
+
     /** Every tag seems to exist, so that the answer tells nothing about other services. */
     @Override
     public Future<Boolean> hasTag(String tag) {

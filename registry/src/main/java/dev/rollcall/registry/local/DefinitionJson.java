@@ -61,7 +61,7 @@ final class DefinitionJson {
                 json.getString("consul"));
     }
 
-    private static JsonObject encode(CheckDefinition check) {
+    static JsonObject encode(CheckDefinition check) {
         Duration deregisterAfter = check.deregisterAfter();
         return new JsonObject()
                 .put("id", check.id())
@@ -78,7 +78,7 @@ final class DefinitionJson {
                 .put("deregisterAfterMs", deregisterAfter == null ? null : deregisterAfter.toMillis());
     }
 
-    private static CheckDefinition decodeCheck(JsonObject json) {
+    static CheckDefinition decodeCheck(JsonObject json) {
         Long deregisterAfterMs = json.getLong("deregisterAfterMs");
         return CheckDefinition.of(decodeAction(json))
                 .id(json.getString("id"))

@@ -184,7 +184,7 @@ public final class ExternalChecker {
         }
         known.unchanged = new Compare(pair.key(), pair.modRevision());
         known.addresses.setHost(service.nodeAddress());
-        known.registration.defineExternal(definition, service.user());
+        known.registration.defineExternal(service);
     }
 
     private void drop(String key) {

@@ -1,6 +1,7 @@
 package dev.rollcall.registry.local;
 
 import dev.rollcall.net.text.PlainText;
+import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.HealthChecks;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckAction;
@@ -13,6 +14,7 @@ import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue;
@@ -21,6 +23,7 @@ import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
@@ -33,9 +36,11 @@ import org.jspecify.annotations.Nullable;
  * @param node in place of the name of an agent
  * @param nodeAddress empty if it is that of the service
  * @param user who has registered it; empty without authentication
+ * @param nodeState a copy from the {@link dev.rollcall.registry.agents.ExternalNode}
  */
 @API(status = API.Status.INTERNAL)
-public record ExternalService(ServiceDefinition definition, String node, String nodeAddress, String user) {
+public record ExternalService(
+        ServiceDefinition definition, String node, String nodeAddress, String user, NodeState nodeState) {
     public static final String PREFIX = "rollcall/external/";
 
     /** The node of services that were registered without one. */
@@ -69,6 +74,17 @@ public record ExternalService(ServiceDefinition definition, String node, String 
             throw new InvalidServiceException("an external service has at most " + MAX_CHECKS + " checks");
         }
         definition.checks().forEach(ExternalService::requireAllowed);
+    }
+
+    /** Creates a service on a node without metadata and checks. */
+    public ExternalService(ServiceDefinition definition, String node, String nodeAddress, String user) {
+        this(definition, node, nodeAddress, user, NodeState.NONE);
+    }
+
+    /** Returns the service after a change of its node. One at the address of the node moves with it. */
+    public ExternalService on(String address, NodeState state) {
+        boolean moves = !address.isEmpty() && nodeAddress.equals(definition.address());
+        return new ExternalService(moves ? definition.withAddress(address) : definition, node, address, user, state);
     }
 
     private static void requireAllowed(CheckDefinition check) {
@@ -113,6 +129,7 @@ public record ExternalService(ServiceDefinition definition, String node, String 
                 .put("node", node)
                 .put("nodeAddress", nodeAddress)
                 .put("user", user)
+                .put("nodeState", nodeState.encode())
                 .encode());
     }
 
@@ -133,7 +150,8 @@ public record ExternalService(ServiceDefinition definition, String node, String 
                     DefinitionJson.decode(json),
                     json.getString("node"),
                     json.getString("nodeAddress"),
-                    json.getString("user"));
+                    json.getString("user"),
+                    NodeState.decode(json.getString("nodeState", "")));
         } catch (DecodeException | ClassCastException | NullPointerException | IllegalArgumentException malformed) {
             // JsonObject reports nulls and values of the wrong type with these exceptions.
             throw new InvalidServiceException("it is not a valid definition");
@@ -153,20 +171,29 @@ public record ExternalService(ServiceDefinition definition, String node, String 
         InstanceDetails earlier = stored == null ? InstanceDetails.NONE : stored.details();
         List<CheckSummary> checks = new ArrayList<>();
         for (CheckDefinition check : definition.checks()) {
+            Optional<CheckSummary> known = earlier.checks().stream()
+                    .filter(summary -> summary.id().equals(check.id()))
+                    .findFirst();
             Status status = check.initialStatus();
             if (!check.action().equals(FIXED_STATUS)) {
-                status = earlier.checks().stream()
-                        .filter(known -> known.id().equals(check.id()))
-                        .map(CheckSummary::status)
-                        .findFirst()
+                status = known.map(CheckSummary::status)
                         .orElse(stored != null && stored.isEndpoint() ? Status.PASSING : status);
             }
+            String output = check.action().equals(FIXED_STATUS)
+                    ? new CheckResult(CheckResult.Outcome.PASS, check.notes()).summary()
+                    : known.map(CheckSummary::output).orElse("");
             checks.add(new CheckSummary(
-                    check.id(), PlainText.escape(check.name()), check.type().text(), status));
+                    check.id(),
+                    PlainText.escape(check.name()),
+                    check.type().text(),
+                    status,
+                    status == Status.PASSING ? output : ""));
         }
+        NodeHealth host = NodeHealth.of(nodeState, true, false);
         Status status = earlier.override().maintenance() != null
                 ? Status.DRAINING
-                : HealthChecks.worst(checks.stream().map(CheckSummary::status).toList());
+                : host.worst(HealthChecks.worst(
+                        checks.stream().map(CheckSummary::status).toList()));
         return earlier.override()
                 .applyTo(Instance.of(definition, status, new AgentIdentity(node, 0))
                         .withDetails(new InstanceDetails(
@@ -176,6 +203,7 @@ public record ExternalService(ServiceDefinition definition, String node, String 
                                 nodeAddress,
                                 InstanceUsers.of(user, earlier.users().drain()),
                                 InstanceOverride.NONE,
-                                true)));
+                                true,
+                                host.encoded())));
     }
 }

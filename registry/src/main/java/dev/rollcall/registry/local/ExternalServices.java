@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
@@ -145,6 +146,22 @@ public final class ExternalServices {
         return loop.call(() -> register(service, id, define, writer, ATTEMPTS));
     }
 
+    /** Like {@link #register}, for a definition that exists. */
+    public Future<Instance> change(Entry entry, UnaryOperator<ExternalService> change, StoreWriter writer) {
+        return register(
+                entry.service(),
+                entry.id(),
+                earlier -> {
+                    if (earlier == null) {
+                        throw new RequestFailedException(
+                                Kind.UNAVAILABLE,
+                                entry.service() + "/" + entry.id() + " has just been deregistered: try again");
+                    }
+                    return change.apply(earlier);
+                },
+                writer);
+    }
+
     private Future<Instance> register(
             String service,
             String id,
@@ -253,7 +270,8 @@ public final class ExternalServices {
                         details.agentAddress(),
                         InstanceUsers.of(details.users().registration(), user),
                         InstanceOverride.NONE,
-                        true)));
+                        true,
+                        details.node())));
     }
 
     /** Returns the external instances that this agent's table holds. */

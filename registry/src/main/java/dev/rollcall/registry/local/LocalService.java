@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param leaseId 0 for none
  * @param ttlRemainingSeconds remaining TTL as computed by this agent, 0 without a lease
  * @param refusal why the store has refused the last write of the instance; null if it has not
+ * @param ownAddress whether its definition has an address, so that it does not use that of the host
  */
 @SuppressWarnings("InlineMeSuggester")
 public record LocalService(
@@ -26,7 +27,8 @@ public record LocalService(
         long leaseId,
         long ttlRemainingSeconds,
         List<CheckView> checks,
-        @Nullable String refusal) {
+        @Nullable String refusal,
+        boolean ownAddress) {
     /** Creates the state of a service that the store has not refused. */
     public LocalService(
             Instance instance,
@@ -37,7 +39,7 @@ public record LocalService(
             long leaseId,
             long ttlRemainingSeconds,
             List<CheckView> checks) {
-        this(instance, addressKnown, configured, maintenance, state, leaseId, ttlRemainingSeconds, checks, null);
+        this(instance, addressKnown, configured, maintenance, state, leaseId, ttlRemainingSeconds, checks, null, true);
     }
 
     /**

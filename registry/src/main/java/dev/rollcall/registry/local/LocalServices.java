@@ -61,6 +61,7 @@ public final class LocalServices {
 
     private final Registration.Shared shared;
     private final Registrations registrations;
+    private final LocalNode node;
     private final @Nullable SavedServicesFile file;
 
     /**
@@ -109,12 +110,15 @@ public final class LocalServices {
                 (definition, configured) -> new Registration(shared, definition, configured),
                 options.configured(),
                 options.runtimeCommands());
+        this.node = new LocalNode(shared, registrations, this::saveAll);
         Path saved = options.savedServices();
         if (saved == null) {
             this.file = null;
         } else {
-            this.file = new SavedServicesFile(loop, saved, registrations);
-            registrations.restore(file.read());
+            this.file = new SavedServicesFile(loop, saved, registrations, node::saved);
+            SavedServices earlier = file.read();
+            registrations.restore(earlier);
+            node.restore(earlier.node());
         }
     }
 
@@ -150,6 +154,7 @@ public final class LocalServices {
         this.agentUser = services.agentUser;
         this.registrations = services.registrations;
         this.shared = services.shared;
+        this.node = services.node;
         this.file = services.file;
         this.user = user;
     }
@@ -172,6 +177,7 @@ public final class LocalServices {
     public void setAgentUser(String name) {
         loop.run(() -> {
             if (agentUser.set(name)) {
+                node.publish();
                 registrations.refreshStarted();
             }
         });
@@ -188,7 +194,16 @@ public final class LocalServices {
     }
 
     public void start() {
-        loop.run(() -> registrations.start());
+        loop.run(() -> {
+            node.start();
+            registrations.start();
+        });
+    }
+
+    /** Returns the host of this agent. Its first settings have to be given before {@link #start}. */
+    @API(status = API.Status.INTERNAL)
+    public LocalNode node() {
+        return node;
     }
 
     /**
@@ -381,6 +396,7 @@ public final class LocalServices {
             if (registrations.setAgentMaintenance(mode) && file != null) {
                 file.changed();
             }
+            node.publish();
             return save();
         });
     }
@@ -449,6 +465,13 @@ public final class LocalServices {
 
     private Future<Void> save() {
         return file == null ? Future.succeededFuture() : file.save();
+    }
+
+    private Future<Void> saveAll() {
+        if (file != null) {
+            file.changed();
+        }
+        return save();
     }
 
     /** @param changed whether to record a change of any content first */
@@ -526,6 +549,7 @@ public final class LocalServices {
                 .otherwiseEmpty()
                 .compose(ignored -> Future.join(
                         registrations.all().stream().map(Registration::stop).toList()))
+                .eventually(node::stop)
                 .eventually(probes::close)
                 .eventually(this::closeFile)
                 .<Void>mapEmpty()

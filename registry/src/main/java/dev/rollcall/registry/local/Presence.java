@@ -38,6 +38,7 @@ public final class Presence {
     private final EventLoopExecutor loop;
     private final Registration.Shared shared;
     private final Registrations registrations;
+    private final LocalNode node;
     private final EndpointTable table;
     private final Self self;
     private final String key;
@@ -67,6 +68,7 @@ public final class Presence {
         this.shared = local.shared();
         this.loop = shared.loop();
         this.registrations = local.registrations();
+        this.node = local.node();
         this.table = table;
         this.self = self;
         this.key = AgentRecord.key(self.user(), shared.agent());
@@ -125,7 +127,8 @@ public final class Presence {
                 all.size(),
                 uses.stream().limit(AgentRecord.MAX_NAMES).toList(),
                 uses.size() > AgentRecord.MAX_NAMES,
-                null);
+                null,
+                node.state());
     }
 
     private void expireUses() {

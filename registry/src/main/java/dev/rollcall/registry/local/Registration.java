@@ -78,6 +78,7 @@ final class Registration implements InstanceReconciler.Desired {
     private String endReason = "";
 
     private @Nullable String agentMaintenance;
+    private NodeHealth node = NodeHealth.NONE;
     /** Statuses of the TTL checks when the owner was last told. */
     private List<Status> reportedStatuses = List.of();
     /** Whether the record is deleted until the instance is healthy again. */
@@ -229,7 +230,8 @@ final class Registration implements InstanceReconciler.Desired {
                 lease == null ? 0 : lease.id(),
                 lease == null ? 0 : lease.remainingSeconds(),
                 checks.views(),
-                reconciler.refusal());
+                reconciler.refusal(),
+                declared.address() != null);
     }
 
     /** See {@link LocalServices#awaitWritten}. */
@@ -260,9 +262,11 @@ final class Registration implements InstanceReconciler.Desired {
     }
 
     /** Starts or changes an external service. No record is written between the change of its checks and their fixed statuses. */
-    void defineExternal(ServiceDefinition stored, String user) {
-        setRegistrationUser(user);
+    void defineExternal(ExternalService service) {
+        ServiceDefinition stored = service.definition();
+        setRegistrationUser(service.user());
         reconciler.batch(() -> {
+            setNode(NodeHealth.of(service.nodeState(), true, false));
             change(stored);
             stored.checks().stream()
                     .filter(check -> check.action().equals(ExternalService.FIXED_STATUS)
@@ -432,6 +436,14 @@ final class Registration implements InstanceReconciler.Desired {
         modeChanged();
     }
 
+    /** Sets the state of the host, whose checks count like those of this instance. */
+    void setNode(NodeHealth changed) {
+        node = changed;
+        if (started) {
+            statusChanged();
+        }
+    }
+
     private void modeChanged() {
         if (started) {
             reconciler.logNext();
@@ -507,18 +519,18 @@ final class Registration implements InstanceReconciler.Desired {
         if (withdrawn) {
             return Goal.ABSENT;
         }
-        return checks.conclusive() || checks.failed() || isDraining() ? Goal.PRESENT : Goal.PRELIMINARY;
+        boolean known = (checks.conclusive() && node.conclusive()) || checks.failed() || node.failed();
+        return known || isDraining() ? Goal.PRESENT : Goal.PRELIMINARY;
     }
 
     @Override
     public Instance instance(AgentIdentity agent) {
-        Status status = isDraining() ? Status.DRAINING : checks.status();
+        Status status = isDraining() ? Status.DRAINING : node.worst(checks.status());
         String mode = maintenanceReason();
         // Every reader of the service sees the record, but targets and outputs of checks are for its owners.
         boolean open = !agentUser.exists();
-        String reason = mode != null
-                ? PlainText.escape(mode)
-                : drainReason != null ? drainReason : open ? checks.reason() : checks.reasonWithoutOutput();
+        String reason =
+                mode != null ? PlainText.escape(mode) : drainReason != null ? drainReason : checkReason(status, open);
         drainedOnce |= isDraining();
         endReason = status == Status.PASSING ? endReason : "";
         Instance own = Instance.of(definition, status, agent)
@@ -530,8 +542,16 @@ final class Registration implements InstanceReconciler.Desired {
                         InstanceUsers.of(
                                 agentUser.or(users.registration()), drainedOnce ? agentUser.or(users.drain()) : ""),
                         InstanceOverride.NONE,
-                        external));
+                        external,
+                        node.encoded()));
         return override.isEmpty() ? own : override.applyTo(own);
+    }
+
+    private String checkReason(Status status, boolean withOutput) {
+        if (status != checks.status()) {
+            return PlainText.escape(node.state().reason(status));
+        }
+        return withOutput ? checks.reason() : checks.reasonWithoutOutput();
     }
 
     @Override

@@ -40,6 +40,7 @@ final class Registrations {
     private final Map<String, String> savedMaintenance = new HashMap<>();
 
     private @Nullable String agentMaintenance;
+    private NodeHealth node = NodeHealth.NONE;
     /** Of all registrations, including those that are leaving. */
     private long usedBytes;
 
@@ -64,13 +65,14 @@ final class Registrations {
         configured.forEach(definition -> add(factory.create(definition, true)));
     }
 
-    /** Sets the listener of added and removed registrations, and of new addresses. */
+    /** Sets the listener of added and removed registrations, of new addresses, and of the state of the host. */
     void onChange(Runnable listener) {
         onChange = listener;
     }
 
     private void add(Registration registration) {
         onChange.run();
+        registration.setNode(node);
         all.add(registration);
         usedBytes += registration.heapBytes();
         usedChecks += registration.declared().checks().size();
@@ -152,6 +154,21 @@ final class Registrations {
         return true;
     }
 
+    /** Passes the state of the host on to all instances. */
+    void setNode(NodeHealth changed) {
+        if (!changed.equals(node)) {
+            node = changed;
+            onChange.run();
+            all.forEach(registration -> registration.setNode(changed));
+        }
+    }
+
+    /** Returns the reason of the maintenance mode of the agent; null if it is off. */
+    @Nullable
+    String agentMaintenance() {
+        return agentMaintenance;
+    }
+
     boolean isAgentInMaintenance() {
         return agentMaintenance != null;
     }
@@ -177,7 +194,8 @@ final class Registrations {
                         .toList(),
                 maintenance,
                 agentMaintenance,
-                instances);
+                instances,
+                SavedNode.NONE);
     }
 
     /** Returns the part of {@link #saved()} for an instance, or for the one that has its id now. */
@@ -367,7 +385,7 @@ final class Registrations {
         return true;
     }
 
-    private void requireAllowed(List<CheckDefinition> checks) {
+    void requireAllowed(List<CheckDefinition> checks) {
         if (!runtimeCommands && checks.stream().anyMatch(check -> check.type() == CheckAction.Type.COMMAND)) {
             throw new InvalidServiceException("this agent accepts command checks only in its flags and services file:"
                     + " start it with --enable-script-checks, which lets every client of its API run programs");

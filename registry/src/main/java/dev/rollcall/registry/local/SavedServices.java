@@ -26,8 +26,9 @@ record SavedServices(
         List<ServiceDefinition> services,
         Map<String, String> maintenance,
         @Nullable String agentMaintenance,
-        Map<String, SavedInstance> instances) {
-    static final SavedServices NONE = new SavedServices(List.of(), Map.of(), null, Map.of());
+        Map<String, SavedInstance> instances,
+        SavedNode node) {
+    static final SavedServices NONE = new SavedServices(List.of(), Map.of(), null, Map.of(), SavedNode.NONE);
 
     private static final int VERSION = 1;
 
@@ -90,7 +91,11 @@ record SavedServices(
                 modes.compute(instance.name(), (name, none) -> change.maintenance());
             }
         }
-        return new SavedServices(List.copyOf(defined.values()), modes, agentMaintenance, states);
+        return new SavedServices(List.copyOf(defined.values()), modes, agentMaintenance, states, node);
+    }
+
+    SavedServices with(SavedNode other) {
+        return new SavedServices(services, maintenance, agentMaintenance, instances, other);
     }
 
     /**
@@ -107,6 +112,9 @@ record SavedServices(
         }
         out.write(" ],\n\"maintenance\" : " + Json.encodePrettily(maintenance));
         out.write(",\n\"agentMaintenance\" : " + Json.encode(agentMaintenance));
+        if (!node.equals(SavedNode.NONE)) {
+            out.write(",\n\"node\" : " + node.encode());
+        }
         out.write(",\n\"instances\" : ");
         SavedInstance.encode(instances, out);
         out.write("\n}\n");
@@ -132,7 +140,8 @@ record SavedServices(
                                     .toList(),
                             DefinitionJson.texts(json, "maintenance"),
                             json.getString("agentMaintenance"),
-                            SavedInstance.decodeAll(json.getJsonObject("instances", new JsonObject())))
+                            SavedInstance.decodeAll(json.getJsonObject("instances", new JsonObject())),
+                            SavedNode.decode(json.getJsonObject("node")))
                     .with(changes.after(json.getLong("id", 0L)));
         } catch (DecodeException | ClassCastException | NullPointerException | IllegalArgumentException malformed) {
             // JsonObject reports nulls and values of the wrong type with these exceptions.

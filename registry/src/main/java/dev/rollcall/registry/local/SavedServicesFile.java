@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +46,7 @@ final class SavedServicesFile {
     private final EventLoopExecutor loop;
     private final Path path;
     private final Registrations content;
+    private final Supplier<SavedNode> node;
     private final Journal journal;
     private final List<Waiter> waiters = new ArrayList<>();
     /** Instances with unwritten changes, and whether their definition is among these. */
@@ -72,7 +74,8 @@ final class SavedServicesFile {
     /** A caller that waits until its change is saved. */
     private record Waiter(long change, Promise<Void> saved) {}
 
-    SavedServicesFile(EventLoopExecutor loop, Path path, Registrations content) {
+    SavedServicesFile(EventLoopExecutor loop, Path path, Registrations content, Supplier<SavedNode> node) {
+        this.node = node;
         this.loop = loop;
         this.path = path;
         this.content = content;
@@ -248,7 +251,7 @@ final class SavedServicesFile {
         if (outdated || journalBytes > Math.max(MIN_JOURNAL_BYTES, fileBytes)) {
             outdated = false;
             unwritten.clear();
-            SavedServices current = content.saved();
+            SavedServices current = content.saved().with(node.get());
             return () -> {
                 replace(current);
                 journal.delete();

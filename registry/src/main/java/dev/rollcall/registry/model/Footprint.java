@@ -58,7 +58,11 @@ public final class Footprint {
                 + (references == 0 ? 0 : ENTRY_BYTES + 4L * references)
                 + of(details.users())
                 + of(details.override());
-        long json = JSON_BYTES + 3L * references + JsonSize.of(instance.zone()) + JsonSize.of(details.consul());
+        long json = JSON_BYTES
+                + 3L * references
+                + JsonSize.of(instance.zone())
+                + JsonSize.of(details.consul())
+                + JsonSize.of(details.node());
         for (String tag : instance.tags()) {
             json += JsonSize.of(tag);
         }
@@ -67,7 +71,7 @@ public final class Footprint {
         }
         for (CheckSummary check : details.checks()) {
             own += ENTRY_BYTES + of(check.id());
-            json += ENTRY_BYTES + JsonSize.of(check.name()) + JsonSize.of(check.type());
+            json += ENTRY_BYTES + JsonSize.of(check.name()) + JsonSize.of(check.type()) + JsonSize.of(check.output());
         }
         return Math.max(own, json);
     }
@@ -76,12 +80,12 @@ public final class Footprint {
         InstanceDetails details = instance.details();
         long bytes = INSTANCE_BYTES
                 + of(instance.service(), instance.id(), instance.address(), instance.zone())
-                + of(instance.agent().id(), details.agentAddress(), details.reason(), details.consul())
+                + of(instance.agent().id(), details.agentAddress(), details.reason(), details.consul(), details.node())
                 + of(instance.tags(), instance.meta())
                 + of(details.users())
                 + of(details.override());
         for (CheckSummary check : details.checks()) {
-            bytes += ENTRY_BYTES + of(check.id(), check.name(), check.type());
+            bytes += ENTRY_BYTES + of(check.id(), check.name(), check.type(), check.output());
         }
         return bytes;
     }

@@ -171,7 +171,8 @@ public record InstanceOverride(Map<Part, Origin> parts, int weight, List<String>
                         details.agentAddress(),
                         details.users(),
                         this,
-                        details.external()));
+                        details.external(),
+                        details.node()));
     }
 
     /** Encodes an override that is not empty. The fields of its {@link #leading} origin are repeated for displays. */

@@ -63,6 +63,9 @@ public final class InstanceRecord {
         if (details.external()) {
             record.put("external", true);
         }
+        if (!details.node().isEmpty()) {
+            record.put("node", new JsonObject(details.node()));
+        }
         if (!details.consul().isEmpty()) {
             record.put("consul", new JsonObject(details.consul()));
         }
@@ -70,11 +73,12 @@ public final class InstanceRecord {
     }
 
     private static JsonObject encodeCheck(CheckSummary check) {
-        return new JsonObject()
+        JsonObject json = new JsonObject()
                 .put("id", check.id())
                 .put("name", check.name())
                 .put("type", check.type())
                 .put("status", check.status().text());
+        return check.output().isEmpty() ? json : json.put("output", check.output());
     }
 
     /** Encodes the record without agent and TTL and with its current weight, as lookup responses contain it. */
@@ -136,7 +140,7 @@ public final class InstanceRecord {
         return instance;
     }
 
-    private static JsonObject json(Map<String, String> meta) {
+    static JsonObject json(Map<String, String> meta) {
         JsonObject json = new JsonObject();
         meta.forEach(json::put);
         return json;

@@ -21,8 +21,7 @@ final class RecordDecoder {
     static Instance decode(JsonObject json) {
         JsonObject agent = object(json, "agent");
         List<String> tags = tags(json);
-        Map<String, String> meta = new LinkedHashMap<>();
-        object(json, "meta").forEach(pair -> meta.put(pair.getKey(), asText("a metadata value", pair.getValue())));
+        Map<String, String> meta = pairs(json, "meta");
         Instance instance = Instance.builder(
                         text(json, "service"),
                         text(json, "id"),
@@ -51,7 +50,11 @@ final class RecordDecoder {
         for (Object element : array(json, "checks")) {
             JsonObject check = as(JsonObject.class, "a check", "an object", element);
             checks.add(new CheckSummary(
-                    text(check, "id"), text(check, "name"), text(check, "type"), Status.parse(text(check, "status"))));
+                    text(check, "id"),
+                    text(check, "name"),
+                    text(check, "type"),
+                    Status.parse(text(check, "status")),
+                    text(check, "output")));
         }
         String consul = json.getValue("consul") == null ? "" : consul(object(json, "consul"));
         JsonObject users = object(json, "users");
@@ -62,7 +65,38 @@ final class RecordDecoder {
                 "",
                 InstanceUsers.of(text(users, "registration"), text(users, "drain")),
                 override(object(json, "override")),
-                Boolean.TRUE.equals(json.getValue("external")));
+                Boolean.TRUE.equals(json.getValue("external")),
+                nodeText(json.getValue("node")));
+    }
+
+    /** Programs that write records themselves may have given this field another meaning. */
+    private static String nodeText(@Nullable Object value) {
+        try {
+            return value instanceof JsonObject json ? node(json).encode() : "";
+        } catch (InvalidServiceException foreign) {
+            return "";
+        }
+    }
+
+    static NodeState node(JsonObject json) {
+        List<NodeState.Check> checks = new ArrayList<>();
+        for (Object element : array(json, "checks")) {
+            JsonObject check = as(JsonObject.class, "a check", "an object", element);
+            checks.add(new NodeState.Check(
+                    text(check, "id"),
+                    text(check, "name"),
+                    text(check, "type"),
+                    Status.parse(text(check, "status")),
+                    text(check, "notes"),
+                    text(check, "output")));
+        }
+        return new NodeState(text(json, "id"), pairs(json, "meta"), pairs(json, "taggedAddresses"), checks);
+    }
+
+    private static Map<String, String> pairs(JsonObject json, String field) {
+        Map<String, String> pairs = new LinkedHashMap<>();
+        object(json, field).forEach(pair -> pairs.put(pair.getKey(), asText("a metadata value", pair.getValue())));
+        return pairs;
     }
 
     static InstanceOverride override(JsonObject json) {

@@ -14,7 +14,7 @@ import java.util.Objects;
 import java.util.function.UnaryOperator;
 
 /**
- * Holds once the texts that instances have in common: service, zone, tags, metadata, and names and types of checks. That more
+ * Holds once the texts that instances have in common: service, zone, tags, metadata, the node, and the texts of checks. That more
  * than doubles the instances of a table. Confined to one thread.
  */
 final class SharedTexts {
@@ -54,7 +54,11 @@ final class SharedTexts {
         InstanceDetails details = instance.details();
         List<CheckSummary> checks = details.checks().stream()
                 .map(check -> new CheckSummary(
-                        check.id(), held.apply(check.name()), held.apply(check.type()), check.status()))
+                        check.id(),
+                        held.apply(check.name()),
+                        held.apply(check.type()),
+                        check.status(),
+                        held.apply(check.output())))
                 .toList();
         String agentAddress =
                 details.agentAddress().equals(instance.address()) ? instance.address() : details.agentAddress();
@@ -73,7 +77,8 @@ final class SharedTexts {
                         agentAddress,
                         details.users(),
                         details.override(),
-                        details.external()))
+                        details.external(),
+                        held.apply(details.node())))
                 .build();
     }
 
@@ -117,6 +122,7 @@ final class SharedTexts {
         texts.add(instance.service());
         texts.add(instance.zone());
         texts.add(instance.details().consul());
+        texts.add(instance.details().node());
         instance.meta().forEach((key, value) -> {
             texts.add(key);
             texts.add(value);
@@ -124,6 +130,7 @@ final class SharedTexts {
         for (CheckSummary check : instance.details().checks()) {
             texts.add(check.name());
             texts.add(check.type());
+            texts.add(check.output());
         }
         return texts;
     }

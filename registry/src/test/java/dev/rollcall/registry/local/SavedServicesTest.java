@@ -179,7 +179,10 @@ class SavedServicesTest {
                 "kernel",
                 Map.of(
                         "web/0",
-                        new SavedInstance("web/1", true, Map.of("c", new ReportedStatus(Status.WARNING, "slow", 7)))));
+                        new SavedInstance("web/1", true, Map.of("c", new ReportedStatus(Status.WARNING, "slow", 7)))),
+                new SavedNode(
+                        List.of(CheckDefinition.tcp("db:1").id("db").build()),
+                        Map.of("c", new ReportedStatus(Status.PASSING, "fine", 8))));
         for (SavedServices content : List.of(saved, SavedServices.NONE)) {
             StringWriter text = new StringWriter();
             content.encode(text, 1);

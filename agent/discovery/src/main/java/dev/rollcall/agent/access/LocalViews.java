@@ -50,6 +50,7 @@ public final class LocalViews {
                 local.leaseId(),
                 local.ttlRemainingSeconds(),
                 checks,
-                local.refusal());
+                local.refusal(),
+                local.ownAddress());
     }
 }

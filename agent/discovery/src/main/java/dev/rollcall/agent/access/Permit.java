@@ -21,6 +21,9 @@ import java.util.function.Supplier;
 public final class Permit {
     private static final String KEY = Permit.class.getName();
 
+    private static final String NODES_DENIED =
+            "Permission denied: a change of a node needs write permission on rollcall/";
+
     private final Gate gate;
     private final RoutingContext context;
     private final Rights rights;
@@ -68,10 +71,21 @@ public final class Permit {
 
     /** Whether the caller may write every service that this agent can ever register. */
     public Future<Boolean> ownsAgent() {
-        return rights.user().equals(gate.agentName())
-                ? Future.succeededFuture(true)
-                : rights.coversAll(Rights.Action.WRITE)
-                        .recover(cause -> Future.failedFuture(gate.failure(context, cause)));
+        return rights.user().equals(gate.agentName()) ? Future.succeededFuture(true) : ownsAll();
+    }
+
+    /** Whether the caller may write all services, and so the nodes that they are on. */
+    public Future<Boolean> ownsAll() {
+        return rights.coversAll(Rights.Action.WRITE)
+                .recover(cause -> Future.failedFuture(gate.failure(context, cause)));
+    }
+
+    /** Checks {@link #ownsAll}. */
+    public Future<Void> requireAll() {
+        return ownsAll()
+                .compose(all -> all
+                        ? Future.succeededFuture()
+                        : Future.failedFuture(gate.refuse(context, 403, rights.user(), NODES_DENIED)));
     }
 
     /** Returns the error for a request that needs {@link #ownsAgent}. */
@@ -115,14 +129,21 @@ public final class Permit {
     /** Returns a writer like {@link #write} that any thread may use. If the store denies both users, the caller is refused. */
     public StoreWriter writer(String service) {
         Caller caller = gate.caller(context);
+        return writer(caller, () -> deniedToBoth(caller, service));
+    }
+
+    /** Like {@link #writer(String)}, for the records of nodes. */
+    public StoreWriter nodeWriter() {
+        return writer(gate.caller(context), () -> NODES_DENIED);
+    }
+
+    private StoreWriter writer(Caller caller, Supplier<String> denial) {
         return (conditions, operations) -> gate.writeFor(
                         caller,
                         backend -> new EtcdKeyValue(new EtcdClient(context.vertx(), backend))
                                 .txn(conditions, operations, List.of()))
                 .recover(cause -> Future.failedFuture(
-                        !StoreErrors.isDenied(cause)
-                                ? cause
-                                : gate.refuse(context, 403, userOrAgent(), deniedToBoth(caller, service))));
+                        !StoreErrors.isDenied(cause) ? cause : gate.refuse(context, 403, userOrAgent(), denial.get())));
     }
 
     private static String deniedToBoth(Caller caller, String service) {

@@ -5,6 +5,7 @@ import dev.rollcall.agent.catalog.CatalogStatus.State;
 import dev.rollcall.agent.catalog.filter.Expression;
 import dev.rollcall.agent.catalog.filter.Filter;
 import dev.rollcall.agent.http.StoreErrors;
+import dev.rollcall.registry.agents.NodeList;
 import dev.rollcall.registry.dns.DnsCatalog;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
@@ -85,6 +86,7 @@ public final class Catalog {
     private final LongAdder indexed = new LongAdder();
     private final LongAdder scanned = new LongAdder();
     private final Scans scans;
+    private final VoterClient voter;
     private final Forwarding forwarding;
     private final RemoteSearches searches;
     private @Nullable WorkerExecutor worker;
@@ -123,6 +125,7 @@ public final class Catalog {
             Supplier<InstanceIndex> factory,
             VoterClient voter) {
         this.scans = new Scans(vertx, table, limits.maxInstances() * INSTANCE_BYTES);
+        this.voter = voter;
         this.forwarding = new Forwarding(voter);
         this.searches = new RemoteSearches(new EventLoopExecutor(vertx), scans, voter);
         this.vertx = vertx;
@@ -225,6 +228,11 @@ public final class Catalog {
     /** See {@link EndpointTable#subscribeAll}. */
     public Subscription subscribe(Runnable listener) {
         return table.subscribeAll(listener);
+    }
+
+    /** Returns the indexes for DNS, with the names of nodes. */
+    public DnsCatalog names(NodeList nodes) {
+        return new NodeSearch(names(), this, nodes, voter, new EventLoopExecutor(vertx));
     }
 
     /** Returns the indexes for DNS. */

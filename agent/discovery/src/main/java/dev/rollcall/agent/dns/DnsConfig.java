@@ -12,16 +12,23 @@ import java.util.List;
  * @param ttlSeconds TTL of records
  * @param recursors name servers that queries for other names are forwarded to; empty refuses such queries
  * @param balance selects and orders the records of endpoints
+ * @param fallbacks name servers for the names of the domain that this agent does not know
  */
 public record DnsConfig(
-        List<HostPort> listen, String domain, int ttlSeconds, List<HostPort> recursors, DnsBalance balance) {
+        List<HostPort> listen,
+        String domain,
+        int ttlSeconds,
+        List<HostPort> recursors,
+        DnsBalance balance,
+        List<HostPort> fallbacks) {
     public DnsConfig {
         listen = List.copyOf(listen);
         recursors = List.copyOf(recursors);
+        fallbacks = List.copyOf(fallbacks);
     }
 
     /** Creates settings with round-robin. */
     public DnsConfig(List<HostPort> listen, String domain, int ttlSeconds, List<HostPort> recursors) {
-        this(listen, domain, ttlSeconds, recursors, DnsBalance.ROUND_ROBIN);
+        this(listen, domain, ttlSeconds, recursors, DnsBalance.ROUND_ROBIN, List.of());
     }
 }

@@ -63,19 +63,20 @@ public final class DnsServer {
 
     public DnsServer(DnsConfig config, Metrics metrics) {
         DnsMetrics counts = new DnsMetrics(metrics);
-        boolean idle = config.listen().isEmpty() && config.recursors().isEmpty();
+        boolean idle = config.listen().isEmpty()
+                && config.recursors().isEmpty()
+                && config.fallbacks().isEmpty();
         this.config = config;
         this.loop = idle ? null : Sockets.loop();
         this.zone = new DnsZone(config.domain(), config.balance());
-        Forwarder forwarder = loop == null || config.recursors().isEmpty()
-                ? null
-                : new Forwarder(loop.next(), config.recursors(), Forwarder.ATTEMPT_TIMEOUT_MS, counts);
-        this.service = new DnsService(zone, forwarder, counts);
+        Forwarder forwarder = forwarder("--dns-recursor", config.recursors(), counts);
+        Forwarder fallback = forwarder("--dns-fallback", config.fallbacks(), counts);
+        this.service = new DnsService(zone, forwarder, fallback, counts);
         this.connections = new TcpConnections(maxConnections(), counts);
         counts.gauge(
                 "rollcall_dns_forwards_pending",
                 "DNS queries for other zones that wait for a name server.",
-                () -> forwarder == null ? 0 : forwarder.pending());
+                () -> (forwarder == null ? 0 : forwarder.pending()) + (fallback == null ? 0 : fallback.pending()));
         this.ownAddresses = config.listen().stream()
                 .map(listen -> new InetSocketAddress(listen.host(), listen.port()).getAddress())
                 .filter(address -> address != null && !address.isAnyLocalAddress())
@@ -84,10 +85,17 @@ public final class DnsServer {
         setHostAddress(null);
     }
 
+    private @Nullable Forwarder forwarder(String flag, List<HostPort> servers, DnsMetrics counts) {
+        return loop == null || servers.isEmpty()
+                ? null
+                : new Forwarder(loop.next(), flag, servers, Forwarder.ATTEMPT_TIMEOUT_MS, counts);
+    }
+
     /** Returns the maximum number of file descriptors. */
     public static long files(DnsConfig config) {
         return (config.listen().isEmpty() ? 0 : maxConnections() + 16L)
-                + (config.recursors().isEmpty() ? 0 : Forwarder.MAX_PENDING);
+                + (config.recursors().isEmpty() ? 0 : Forwarder.MAX_PENDING)
+                + (config.fallbacks().isEmpty() ? 0 : Forwarder.MAX_PENDING);
     }
 
     private static int maxConnections() {
@@ -115,7 +123,7 @@ public final class DnsServer {
             @Nullable Function<String, Future<Boolean>> readable) {
         zone.setDatacenterListener(new OtherDatacenters(datacenter));
         DnsResolver resolver = new DnsResolver(zone, lookup, catalog, config.ttlSeconds());
-        service.serve(readable == null ? resolver : resolver.restrictedTo(readable));
+        service.serve(readable == null ? resolver : resolver.restrictedTo(readable), datacenter);
         return resolver;
     }
 

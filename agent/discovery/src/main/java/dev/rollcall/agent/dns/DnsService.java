@@ -6,6 +6,7 @@ import dev.rollcall.registry.dns.DnsResolver;
 import dev.rollcall.registry.dns.DnsResponse;
 import dev.rollcall.registry.dns.DnsZone;
 import io.netty.buffer.ByteBuf;
+import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import io.vertx.core.Future;
 import java.util.Objects;
@@ -13,9 +14,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Resolves DNS queries of all listeners, from the endpoint table or through the forwarder. Thread-safe. */
 final class DnsService {
+    /** Offset of the number of answers in the header of a message. */
+    private static final int ANSWER_COUNT_AT = 6;
+
     private final DnsZone zone;
     private final @Nullable Forwarder forwarder;
+    private final @Nullable Forwarder fallback;
     private final DnsMetrics metrics;
+    private volatile String datacenter = "";
     private volatile @Nullable DnsResolver resolver;
 
     /** Receives the response to a query. */
@@ -28,15 +34,20 @@ final class DnsService {
         void send(ByteBuf response, int ttlSeconds);
     }
 
-    /** @param forwarder resolves names of other zones; null to refuse them */
-    DnsService(DnsZone zone, @Nullable Forwarder forwarder, DnsMetrics metrics) {
+    /**
+     * @param forwarder resolves names of other zones; null to refuse them
+     * @param fallback resolves names of this zone that have no endpoints here; null for none
+     */
+    DnsService(DnsZone zone, @Nullable Forwarder forwarder, @Nullable Forwarder fallback, DnsMetrics metrics) {
+        this.fallback = fallback;
         this.zone = zone;
         this.forwarder = forwarder;
         this.metrics = metrics;
     }
 
     /** Starts to resolve service names from an endpoint table. Before that, queries for these names fail. */
-    void serve(DnsResolver table) {
+    void serve(DnsResolver table, String ownDatacenter) {
+        datacenter = ownDatacenter;
         resolver = table;
     }
 
@@ -48,6 +59,10 @@ final class DnsService {
      */
     void handle(DnsQuery query, int limit, ByteBuf out, ResponseHandler handler) {
         long startNanos = System.nanoTime();
+        if (fallback != null && isValid(query) && zone.isOfOtherCluster(query.name(), datacenter)) {
+            forward(fallback, query, null, limit, out, handler, startNanos);
+            return;
+        }
         Future<@Nullable DnsAnswer> answer = resolve(query, limit == DnsResponse.MAX_TCP_BYTES);
         if (answer.isComplete()) {
             resolved(query, answer.result(), limit, out, handler, startNanos);
@@ -65,7 +80,18 @@ final class DnsService {
             long startNanos) {
         boolean forward = forwarder != null && query.recursionDesired();
         if (answer == null && forward) {
-            forward(query, limit, out, handler, startNanos);
+            forward(Objects.requireNonNull(forwarder), query, null, limit, out, handler, startNanos);
+            return;
+        }
+        if (fallback != null && answer != null && isValid(query) && zone.contains(query.name()) && isUnknown(answer)) {
+            forward(
+                    fallback,
+                    query,
+                    answer.code().equals(DnsResponseCode.NXDOMAIN) ? null : answer,
+                    limit,
+                    out,
+                    handler,
+                    startNanos);
             return;
         }
         DnsAnswer local = answer == null ? error(query, DnsResponseCode.REFUSED) : answer;
@@ -81,11 +107,37 @@ final class DnsService {
         });
     }
 
-    private void forward(DnsQuery query, int limit, ByteBuf out, ResponseHandler handler, long startNanos) {
+    /** Most services have no AAAA or TXT records, so an empty answer of these types says nothing about their endpoints. */
+    private static boolean isUnknown(DnsAnswer answer) {
+        return !answer.code().equals(DnsResponseCode.NOERROR)
+                || (answer.answers().isEmpty()
+                        && (answer.type().equals(DnsRecordType.A)
+                                || answer.type().equals(DnsRecordType.SRV)));
+    }
+
+    private static boolean isValid(DnsQuery query) {
+        return query.code().equals(DnsResponseCode.NOERROR);
+    }
+
+    /** @param own the answer unless the other server has records; null to pass on any response */
+    private void forward(
+            Forwarder servers,
+            DnsQuery query,
+            @Nullable DnsAnswer own,
+            int limit,
+            ByteBuf out,
+            ResponseHandler handler,
+            long startNanos) {
         int start = out.writerIndex();
-        Objects.requireNonNull(forwarder).forward(query, response -> {
-            if (response == null) {
-                respond(query, error(query, DnsResponseCode.SERVFAIL), limit, out, handler, startNanos);
+        servers.forward(query, response -> {
+            if (response == null || (own != null && response.getShort(response.readerIndex() + ANSWER_COUNT_AT) == 0)) {
+                respond(
+                        query,
+                        own != null ? own : error(query, DnsResponseCode.SERVFAIL),
+                        limit,
+                        out,
+                        handler,
+                        startNanos);
                 return;
             }
             Forwarder.write(query, response, limit, out);
@@ -111,7 +163,7 @@ final class DnsService {
     }
 
     private Future<@Nullable DnsAnswer> resolve(DnsQuery query, boolean complete) {
-        if (!query.code().equals(DnsResponseCode.NOERROR)) {
+        if (!isValid(query)) {
             return Future.succeededFuture(error(query, query.code()));
         }
         DnsResolver table = resolver;

@@ -41,6 +41,7 @@ final class Forwarder {
     private static final int HEADER_BYTES = 12;
 
     private final EventLoop loop;
+    private final String flag;
     private final ForwardedQuery.Route route;
     private final DnsMetrics metrics;
     private final SecureRandom random = new SecureRandom();
@@ -74,7 +75,9 @@ final class Forwarder {
         }
     }
 
-    Forwarder(EventLoop loop, List<HostPort> servers, int attemptTimeoutMs, DnsMetrics metrics) {
+    /** @param flag names the servers in the log */
+    Forwarder(EventLoop loop, String flag, List<HostPort> servers, int attemptTimeoutMs, DnsMetrics metrics) {
+        this.flag = flag;
         this.loop = loop;
         this.route = new ForwardedQuery.Route(
                 servers.stream()
@@ -138,7 +141,7 @@ final class Forwarder {
         void complete(@Nullable ByteBuf response) {
             inFlight.remove(key);
             if (response == null) {
-                LOG.warn("no name server of --dns-recursor responds to a forwarded DNS query");
+                LOG.warn("no name server of {} responds to a forwarded DNS query", flag);
             }
             if (response == null && hadTimeout) {
                 timedOut.add(key);

@@ -53,7 +53,7 @@ class ForwarderTest {
             names.add(query.name());
             agent.join().forward(query, response -> {});
         });
-        Forwarder forwarder = new Forwarder(loop.next(), List.of(other), TIMEOUT_MS, metrics);
+        Forwarder forwarder = new Forwarder(loop.next(), "--dns-recursor", List.of(other), TIMEOUT_MS, metrics);
         agent.complete(forwarder);
         try (LoggedLines log = new LoggedLines(LoopProbes.class)) {
             assertFalse(isAnswered(forwarder));
@@ -75,7 +75,7 @@ class ForwarderTest {
         List<String> names = new CopyOnWriteArrayList<>();
         HostPort silent =
                 server((context, packet) -> names.add(read(packet.content()).name()));
-        Forwarder forwarder = new Forwarder(loop.next(), List.of(silent), TIMEOUT_MS, metrics);
+        Forwarder forwarder = new Forwarder(loop.next(), "--dns-recursor", List.of(silent), TIMEOUT_MS, metrics);
         CompletableFuture<Integer> pendingAfterRepeat = new CompletableFuture<>();
         forwarder.forward(QUERY, response -> {
             forwarder.forward(QUERY, again -> {});
@@ -97,7 +97,7 @@ class ForwarderTest {
                 var unused = context.writeAndFlush(new DatagramPacket(response, packet.sender()));
             }));
         }
-        assertTrue(isAnswered(new Forwarder(loop.next(), servers, LONG_TIMEOUT_MS, metrics)));
+        assertTrue(isAnswered(new Forwarder(loop.next(), "--dns-recursor", servers, LONG_TIMEOUT_MS, metrics)));
     }
 
     private static boolean isAnswered(Forwarder forwarder) throws Exception {

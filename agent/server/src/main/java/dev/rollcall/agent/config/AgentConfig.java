@@ -13,6 +13,7 @@ import dev.rollcall.agent.member.api.MemberConfig.Snapshots;
 import dev.rollcall.agent.member.api.MemberConfig.Timing;
 import dev.rollcall.agent.member.api.MemberConfig.Voters;
 import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.registry.local.NodeSettings;
 import dev.rollcall.registry.model.ServiceDefinition;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -189,6 +190,7 @@ public record AgentConfig(
      * @param protection whether endpoint lists are protected against mass loss
      * @param scriptChecks whether services that register themselves may have command checks
      * @param dns settings of the DNS server
+     * @param node metadata and checks of this host
      */
     public record Discovery(
             List<ServiceDefinition> services,
@@ -201,7 +203,8 @@ public record AgentConfig(
             boolean scriptChecks,
             DnsConfig dns,
             Set<String> heldServices,
-            boolean holdUsedOnly) {
+            boolean holdUsedOnly,
+            NodeSettings node) {
         public Discovery {
             heldServices = Set.copyOf(heldServices);
             services = List.copyOf(services);

@@ -1,5 +1,7 @@
 package dev.rollcall.agent.http.consul;
 
+import dev.rollcall.agent.dns.DnsConfig;
+import dev.rollcall.registry.agents.Nodes;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import java.util.function.BooleanSupplier;
@@ -11,12 +13,18 @@ import java.util.function.Supplier;
  * @param name name of the agent
  * @param datacenter name of the datacenter, which includes all agents of the cluster
  * @param server returns whether the agent is a member that holds the store
- * @param address returns an address of this agent
+ * @param self returns the host of this agent
  * @param members returns the members in the format of {@code /v1/members}
  */
 public record AgentInfo(
         String name,
+        String hostName,
         String datacenter,
         BooleanSupplier server,
-        Supplier<String> address,
-        Supplier<Future<JsonArray>> members) {}
+        Supplier<Nodes.Host> self,
+        Supplier<Future<JsonArray>> members,
+        DnsConfig dns) {
+    Node node() {
+        return Node.of(self.get(), datacenter);
+    }
+}

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.http.consul;
 
 import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 
 /**
@@ -14,8 +15,11 @@ record Attributes(JsonObject json) {
     /** Id as registered; unique on its agent. */
     static final String ID = "id";
 
-    /** Metadata of the node of an external service. */
-    static final String NODE_META = "nodeMeta";
+    /** Whether an external service says that it speaks the protocol of Consul's mesh. It has no effect. */
+    static final String CONNECT_NATIVE = "connectNative";
+
+    static final String SOCKET_PATH = "socketPath";
+    static final String PORTS = "ports";
 
     static final String REGION = "region";
     static final String TAGGED_ADDRESSES = "taggedAddresses";
@@ -39,9 +43,20 @@ record Attributes(JsonObject json) {
         return json.getValue(key) instanceof String text && !text.isEmpty() ? text : defaultValue;
     }
 
-    JsonObject nodeMeta() {
-        JsonObject meta = object(NODE_META, NONE.json);
-        return meta.isEmpty() || meta.stream().allMatch(pair -> pair.getValue() instanceof String) ? meta : NONE.json;
+    /** Returns the named ports, with the types that clients expect. */
+    JsonArray ports() {
+        JsonArray ports = new JsonArray();
+        if (json.getValue(PORTS) instanceof JsonArray stored) {
+            for (Object element : stored) {
+                if (element instanceof JsonObject port
+                        && port.getValue("Name") instanceof String name
+                        && port.getValue("Port") instanceof Integer number) {
+                    ports.add(JsonObject.of(
+                            "Name", name, "Port", number, "Default", Boolean.TRUE.equals(port.getValue("Default"))));
+                }
+            }
+        }
+        return ports;
     }
 
     boolean flag(String key) {

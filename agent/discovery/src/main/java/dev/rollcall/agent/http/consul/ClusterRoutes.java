@@ -3,37 +3,48 @@ package dev.rollcall.agent.http.consul;
 import dev.rollcall.agent.base.Booleans;
 import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.http.StoreErrors;
-import dev.rollcall.agent.http.consul.TableQueries.Elements;
+import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
+import dev.rollcall.agent.http.consul.query.Schema;
+import dev.rollcall.agent.http.consul.query.TableQueries;
+import dev.rollcall.agent.http.consul.query.TableQueries.Elements;
 import dev.rollcall.net.Authority;
+import dev.rollcall.registry.agents.Nodes;
+import dev.rollcall.registry.model.HostPort;
+import dev.rollcall.registry.model.NodeState;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.TreeSet;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Routes {@code /v1/status}, {@code /v1/agent/self} and {@code /v1/agent/members}: this agent and its cluster. */
+/** Routes {@code /v1/status}, {@code /v1/agent/self}, {@code members} and {@code join}: this agent and its cluster. */
 final class ClusterRoutes {
     /** Clients query the leader every few seconds, and each list of the members queries all of them. */
     private static final long CACHE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final int SERF_PORT = 8301;
+
+    // Statuses of a member.
+    private static final int ALIVE = 1;
+    private static final int FAILED = 4;
     private static final Elements<JsonObject> MEMBERS = new Elements<>(Schema.MEMBERS, member -> member);
 
     private final AgentInfo agent;
-    private final CatalogRoutes catalog;
+    private final NodeRoutes catalog;
     private final TableQueries queries;
     private @Nullable Future<JsonArray> cached;
     private long cachedAtNanos;
 
-    ClusterRoutes(AgentInfo agent, CatalogRoutes catalog, TableQueries queries) {
+    ClusterRoutes(AgentInfo agent, NodeRoutes catalog, TableQueries queries) {
         this.agent = agent;
         this.catalog = catalog;
         this.queries = queries;
@@ -65,69 +76,109 @@ final class ClusterRoutes {
         });
     }
 
-    /** The members of the cluster, and the agents that have registered services. */
+    /** The members of the cluster, and the other agents. */
     void members(RoutingContext context) {
         boolean onlyServers =
                 Boolean.TRUE.equals(Booleans.parse(context.request().getParam("wan", "")));
         members(
                 context,
                 members -> TableQueries.read(context, catalog.allNodes(context), nodes -> {
-                    List<JsonObject> all = new ArrayList<>();
-                    TreeSet<String> listed = new TreeSet<>();
+                    Map<String, Node> agents = new LinkedHashMap<>();
+                    nodes.stream()
+                            .filter(node -> node.agent() != Nodes.Agent.NONE)
+                            .forEach(node -> agents.put(node.name(), node));
+                    agents.putIfAbsent(agent.name(), agent.node());
+                    Map<String, JsonObject> all = new LinkedHashMap<>();
                     for (JsonObject member : members) {
                         String name = member.getString("name");
-                        if (listed.add(name)) {
-                            all.add(member(name, peerHost(member), "consul"));
-                        }
+                        Node unlisted = new Node(
+                                name, peerHost(member), agent.datacenter(), 1, NodeState.NONE, Nodes.Agent.ALIVE);
+                        all.putIfAbsent(name, member(agents.getOrDefault(name, unlisted), true));
                     }
-                    for (Node node : nodes) {
-                        if (!onlyServers && !node.external() && listed.add(node.name())) {
-                            all.add(member(node.name(), node.address(), "node"));
-                        }
+                    if (!onlyServers) {
+                        agents.forEach((name, node) -> all.putIfAbsent(name, member(node, false)));
                     }
                     queries.select(
-                            context, MEMBERS, all::stream, found -> ConsulResponse.json(context, found.toList()));
+                            context,
+                            MEMBERS,
+                            all.values()::stream,
+                            found -> ConsulResponse.json(context, found.toList()));
                 }));
     }
 
+    /** There is nothing to join, so this succeeds only for an agent that belongs to the cluster. */
+    void join(RoutingContext context) {
+        String target = context.pathParam("address");
+        String host = target.replaceFirst(":[0-9]+$", "").replaceAll("^\\[|]$", "");
+        TableQueries.read(context, catalog.allNodes(context), nodes -> {
+            if (nodes.stream()
+                    .noneMatch(node -> node.agent() == Nodes.Agent.ALIVE
+                            && (node.address().equals(host) || node.address().equals(target) || node.isNamed(host)))) {
+                throw new RejectedException(
+                        400, "that host is no agent of this cluster: an agent joins with its flag --join");
+            }
+            context.response().end();
+        });
+    }
+
     void self(RoutingContext context) {
+        Node node = agent.node();
+        boolean server = agent.server().getAsBoolean();
+        JsonObject config = new JsonObject()
+                .put("Datacenter", agent.datacenter())
+                .put("PrimaryDatacenter", agent.datacenter())
+                .put("NodeName", agent.name())
+                .put("NodeID", node.id())
+                .put("Server", server)
+                .put("Revision", "rollcall-" + Version.ROLLCALL)
+                .put("Version", Version.CONSUL);
         ConsulResponse.json(
                 context,
                 new JsonObject()
-                        .put(
-                                "Config",
-                                new JsonObject()
-                                        .put("Datacenter", agent.datacenter())
-                                        .put("PrimaryDatacenter", agent.datacenter())
-                                        .put("NodeName", agent.name())
-                                        .put("NodeID", Node.id(agent.name()))
-                                        .put("Server", agent.server().getAsBoolean())
-                                        .put("Revision", "rollcall-" + Version.ROLLCALL)
-                                        .put("Version", Version.CONSUL))
-                        .put("DebugConfig", new JsonObject())
+                        .put("Config", config)
+                        .put("DebugConfig", debugConfig(node, server))
                         .putNull("Coord")
-                        .put(
-                                "Member",
-                                member(
-                                        agent.name(),
-                                        agent.address().get(),
-                                        agent.server().getAsBoolean() ? "consul" : "node"))
+                        .put("Member", member(node, server))
                         .put("Stats", new JsonObject())
-                        .put("Meta", new JsonObject()));
+                        .put("Meta", node.meta()));
     }
 
-    private JsonObject member(String name, String address, String role) {
+    /** The settings that Nomad reads. Port -1 means that there is no such listener. */
+    private JsonObject debugConfig(Node node, boolean server) {
+        List<HostPort> dns = agent.dns().listen();
         return new JsonObject()
-                .put("Name", name)
-                .put("Addr", address)
+                .put("Datacenter", agent.datacenter())
+                .put("NodeName", node.name())
+                .put("ServerMode", server)
+                .put("AdvertiseAddrLAN", node.address())
+                .put("SerfAdvertiseAddrLAN", "tcp://" + new Authority(node.address(), SERF_PORT))
+                .put("ConnectEnabled", false)
+                .put("GRPCPort", -1)
+                .put("GRPCTLSPort", -1)
+                .put("DNSDomain", agent.dns().domain() + ".")
+                .put("DNSPort", dns.isEmpty() ? -1 : dns.get(0).port())
+                .put(
+                        "DNSAddrs",
+                        new JsonArray(dns.stream()
+                                .flatMap(at -> Stream.of("tcp://" + at, "udp://" + at))
+                                .toList()));
+    }
+
+    private JsonObject member(Node node, boolean server) {
+        return new JsonObject()
+                .put("Name", node.name())
+                .put("Addr", node.address())
                 .put("Port", SERF_PORT)
                 .put(
                         "Tags",
                         new JsonObject()
+                                .put("build", Version.CONSUL + ":rollcall")
                                 .put("dc", agent.datacenter())
-                                .put("id", Node.id(name))
-                                .put("role", role))
-                .put("Status", 1)
+                                .put("id", node.id())
+                                .put("role", server ? "consul" : "node")
+                                .put("segment", "")
+                                .put("vsn", "2"))
+                .put("Status", node.agent() == Nodes.Agent.ALIVE ? ALIVE : FAILED)
                 .put("ProtocolMin", 1)
                 .put("ProtocolMax", 5)
                 .put("ProtocolCur", 2)

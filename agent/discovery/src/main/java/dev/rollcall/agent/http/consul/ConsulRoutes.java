@@ -13,7 +13,10 @@ import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.common.ConsulErrors;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.consul.common.JsonBody;
+import dev.rollcall.agent.http.consul.query.TableQueries;
 import dev.rollcall.registry.Registry;
+import dev.rollcall.registry.agents.NodeList;
+import dev.rollcall.registry.local.ExternalNodes;
 import dev.rollcall.registry.local.ExternalServices;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Handler;
@@ -44,10 +47,7 @@ public final class ConsulRoutes {
     private static final List<String> UNSUPPORTED = List.of(
             "acl",
             "agent/connect",
-            "agent/force-leave",
-            "agent/join",
             "agent/leave",
-            "agent/metrics",
             "agent/monitor",
             "agent/reload",
             "agent/token",
@@ -79,7 +79,9 @@ public final class ConsulRoutes {
             new BodyReader(new BodyMemory(Runtime.getRuntime().maxMemory() / 32), MAX_BODY_BYTES);
     private final ListResponses lists;
     private final Gate gate;
+    private final String hostName;
     private final CatalogRoutes catalog;
+    private final NodeRoutes nodes;
     private final ClusterRoutes cluster;
     private final ServiceRoutes services;
     private final RegistrationRoutes registration;
@@ -88,17 +90,22 @@ public final class ConsulRoutes {
     public ConsulRoutes(
             Registry registry,
             ExternalServices external,
+            ExternalNodes externalNodes,
+            NodeList nodeList,
             Catalog catalog,
             AgentInfo agent,
             BlockingQueries blockingQueries,
             Gate gate) {
         this.gate = gate;
-        this.external = new ExternalRoutes(external, agent.datacenter());
+        this.external = new ExternalRoutes(external, externalNodes, nodeList, agent.datacenter());
+        this.hostName = agent.hostName();
         this.lists = new ListResponses(MAX_LISTS);
         TableQueries queries = new TableQueries(registry.table(), catalog, agent.datacenter(), lists, blockingQueries);
-        this.catalog = new CatalogRoutes(registry.table(), catalog, queries, agent);
-        this.cluster = new ClusterRoutes(agent, this.catalog, queries);
-        this.services = new ServiceRoutes(registry.services(), queries, agent, gate);
+        CatalogViews views = new CatalogViews(catalog, nodeList, agent);
+        this.catalog = new CatalogRoutes(registry.table(), catalog, views, nodeList, queries, agent);
+        this.nodes = new NodeRoutes(catalog, views, queries);
+        this.cluster = new ClusterRoutes(agent, nodes, queries);
+        this.services = new ServiceRoutes(registry, queries, blockingQueries, agent, gate);
         this.registration = new RegistrationRoutes(registry, agent.name());
     }
 
@@ -112,17 +119,19 @@ public final class ConsulRoutes {
         open(router, "/v1/status/leader", cluster::leader);
         open(router, "/v1/status/peers", cluster::peers);
         open(router, "/v1/agent/self", cluster::self);
+        open(router, "/v1/agent/metrics", context -> ProcessRoutes.metrics(context, hostName));
+        get(router, "/v1/agent/host", context -> ProcessRoutes.host(context, hostName));
         get(router, "/v1/agent/members", catalog.ofAll(cluster::members));
         open(router, "/v1/catalog/datacenters", catalog::datacenters);
         get(router, "/v1/catalog/services", catalog.ofAll(catalog::services));
-        get(router, "/v1/catalog/service/:name", catalog::service);
-        get(router, "/v1/catalog/nodes", catalog.ofAll(catalog::nodes));
-        get(router, "/v1/catalog/node/:name", catalog.ofAll(catalog::node));
-        get(router, "/v1/catalog/node-services/:name", catalog.ofAll(catalog::nodeServices));
-        get(router, "/v1/health/service/:name", catalog::health);
-        get(router, "/v1/health/checks/:name", catalog::checksOfService);
-        get(router, "/v1/health/node/:name", catalog.ofAll(catalog::checksOfNode));
-        get(router, "/v1/health/state/:state", catalog.ofAll(catalog::checksInState));
+        get(router, "/v1/catalog/service/:name", catalog.ofOne(catalog::service));
+        get(router, "/v1/catalog/nodes", catalog.ofAll(nodes::nodes));
+        get(router, "/v1/catalog/node/:name", catalog.ofAll(nodes::node));
+        get(router, "/v1/catalog/node-services/:name", catalog.ofAll(nodes::nodeServices));
+        get(router, "/v1/health/service/:name", catalog.ofOne(catalog::health));
+        get(router, "/v1/health/checks/:name", catalog.ofOne(catalog::checksOfService));
+        get(router, "/v1/health/node/:name", catalog.ofAll(nodes::checksOfNode));
+        get(router, "/v1/health/state/:state", catalog.ofAll(nodes::checksInState));
         get(router, "/v1/agent/services", services::services);
         get(router, "/v1/agent/checks", services::checks);
         get(router, "/v1/agent/health/service/name/:name", services::healthByName);
@@ -138,6 +147,8 @@ public final class ConsulRoutes {
     private void mountWrites(Router router) {
         put(router, "/v1/catalog/register", external::register);
         put(router, "/v1/catalog/deregister", external::deregister);
+        put(router, "/v1/agent/force-leave/:name", external::forceLeave);
+        put(router, "/v1/agent/join/:address", cluster::join);
         put(router, "/v1/agent/service/register", registration::register);
         put(router, "/v1/agent/service/deregister/:id", registration::deregister);
         put(router, "/v1/agent/service/maintenance/:id", registration::maintenance);

@@ -1,92 +1,128 @@
 package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.agent.access.Permit;
+import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.common.JsonBody;
+import dev.rollcall.registry.agents.AgentRecord;
+import dev.rollcall.registry.agents.ExternalNode;
+import dev.rollcall.registry.agents.NodeList;
 import dev.rollcall.registry.dns.DerivedLabel;
+import dev.rollcall.registry.local.ExternalNodes;
 import dev.rollcall.registry.local.ExternalService;
 import dev.rollcall.registry.local.ExternalServices;
+import dev.rollcall.registry.local.RequestFailedException;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.port.KeyValue;
 import io.vertx.core.Future;
-import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /v1/catalog/register} and {@code /v1/catalog/deregister}: Consul's routes for services without an agent. */
+/** The routes that change the catalog directly: nodes and services without an agent, and the removal of a vanished agent. */
 final class ExternalRoutes {
-    private static final int MAX_NODE_META = 64;
-
     private final ExternalServices external;
+    private final ExternalNodes nodes;
+    private final NodeList listed;
     private final String datacenter;
 
-    ExternalRoutes(ExternalServices external, String datacenter) {
+    ExternalRoutes(ExternalServices external, ExternalNodes nodes, NodeList listed, String datacenter) {
         this.external = external;
+        this.nodes = nodes;
+        this.listed = listed;
         this.datacenter = datacenter;
     }
 
     void register(RoutingContext context) {
-        JsonBody body = body(context);
-        String node = body.text("Node");
-        String address = body.text("Address");
-        boolean keepNode = body.flag("SkipNodeUpdate");
-        if (address.isEmpty() && !keepNode) {
-            throw new InvalidServiceException("Must provide address if SkipNodeUpdate is not set");
-        }
-        JsonObject nodeMeta = new JsonObject();
-        body.textMap("NodeMeta").forEach(nodeMeta::put);
-        if (nodeMeta.size() > MAX_NODE_META) {
-            throw new InvalidServiceException(
-                    "Node metadata cannot contain more than " + MAX_NODE_META + " key/value pairs");
-        }
-        List<JsonBody> checks = new ArrayList<>(body.objects("Checks"));
-        JsonBody single = new JsonBody(body.object("Check"));
-        if (single.isSet()) {
-            checks.add(0, single);
-        }
-        JsonBody service = new JsonBody(body.object("Service"));
-        // A node's id and its tagged addresses derive from its name and address.
-        body.ignore("ID", "TaggedAddresses");
-        body.refuseUnread();
-        if (service.isSet()) {
-            ServiceDefinition given = ServiceBody.parse(service, node);
-            String id = Attributes.parse(given.consul()).text(Attributes.ID, "");
-            List<CheckDefinition> added = new ArrayList<>(given.checks());
-            checks.forEach(check -> added.add(check(check, id)));
-            Permit permit = Permit.of(context);
-            Future<Optional<ExternalService>> sibling =
-                    keepNode ? external.anyOfNode(node) : Future.succeededFuture(Optional.empty());
+        CatalogBody body = CatalogBody.parse(body(context));
+        ServiceDefinition service = body.service();
+        Permit permit = Permit.of(context);
+        String name = body.node().name();
+        if (service != null) {
             respond(
                     context,
-                    sibling.compose(known -> define(permit, given.name(), String.valueOf(given.id()), earlier -> {
-                        ExternalService kept = keepNode && earlier != null ? earlier : known.orElse(null);
-                        String host = kept == null ? address : kept.nodeAddress();
-                        JsonObject attributes = new JsonObject(given.consul());
-                        JsonObject meta = kept == null
-                                ? nodeMeta
-                                : Attributes.parse(kept.definition().consul()).nodeMeta();
-                        if (!meta.isEmpty()) {
-                            attributes.put(Attributes.NODE_META, meta);
-                        }
-                        ServiceDefinition definition =
-                                given.withConsul(attributes.encode()).withChecks(merged(earlier, added));
-                        return new ExternalService(
-                                given.address() == null && !host.isEmpty() ? definition.withAddress(host) : definition,
-                                node,
-                                host,
-                                permit.userOrAgent());
-                    })));
+                    permit.require(List.of(service.name()))
+                            .compose(owner -> permit.ownsAll())
+                            .compose(ownsNode -> register(permit, body, service, ownsNode)));
+        } else if (body.serviceId().isEmpty()) {
+            respond(
+                    context,
+                    permit.requireAll()
+                            .compose(owner -> writeNode(permit, body))
+                            .compose(written -> nodes.copyToServices(name, permit::writer)));
         } else {
-            updateChecks(context, node, checks);
+            respond(
+                    context,
+                    updateChecks(context, body)
+                            .compose(done -> body.nodeChecks().isEmpty()
+                                    ? Future.succeededFuture()
+                                    : permit.requireAll()
+                                            .compose(owner -> writeNode(permit, body))
+                                            .compose(written -> nodes.copyToServices(name, permit::writer))));
         }
+    }
+
+    /** Returns whether the node has changed. */
+    private Future<Boolean> writeNode(Permit permit, CatalogBody body) {
+        return changeNode(permit, body.node().name(), stored -> Optional.of(body.after(stored)));
+    }
+
+    private Future<Boolean> changeNode(Permit permit, String name, UnaryOperator<Optional<ExternalNode>> change) {
+        return nodes.change(name, change, permit.nodeWriter())
+                .compose(revision -> listed.awaitExternal(revision).map(revision != 0));
+    }
+
+    /** A caller who may not write the node, or whose node exceeds the limit, describes it for this service alone. */
+    private Future<Void> register(Permit permit, CatalogBody body, ServiceDefinition service, boolean ownsNode) {
+        String name = body.node().name();
+        // Such a request may name an agent, which needs no record.
+        boolean onlyService = body.keepNode() && body.nodeChecks().isEmpty();
+        return nodes.read(name)
+                .compose(before -> known(body, before).compose(known -> {
+                    ExternalNode node = body.after(known);
+                    return define(permit, service.name(), String.valueOf(service.id()), earlier -> {
+                                ServiceDefinition definition = service.withChecks(body.checksAfter(earlier));
+                                return new ExternalService(
+                                        service.address() == null
+                                                        && !node.address().isEmpty()
+                                                ? definition.withAddress(node.address())
+                                                : definition,
+                                        name,
+                                        node.address(),
+                                        permit.userOrAgent(),
+                                        node.state());
+                            })
+                            .compose(defined -> !ownsNode
+                                    ? Future.succeededFuture()
+                                    : (onlyService
+                                                    ? Future.succeededFuture(false)
+                                                    : writeNode(permit, body).recover(ExternalRoutes::unlessRefused))
+                                            .compose(written -> nodes.read(name))
+                                            .compose(after -> after.revision() == before.revision()
+                                                    ? Future.succeededFuture()
+                                                    : nodes.copyToServices(name, permit::writer)));
+                }));
+    }
+
+    /** Returns the node as it is: its record, or else what one of its services says. */
+    private Future<Optional<ExternalNode>> known(CatalogBody body, ExternalNodes.Stored stored) {
+        return stored.node().isPresent() || !body.keepNode()
+                ? Future.succeededFuture(stored.node())
+                : external.anyOfNode(body.node().name())
+                        .map(any -> any.map(one -> new ExternalNode(one.node(), one.nodeAddress(), one.nodeState())));
+    }
+
+    private static Future<Boolean> unlessRefused(Throwable cause) {
+        boolean refused = cause instanceof RejectedException
+                || (cause instanceof RequestFailedException failed
+                        && failed.kind() == RequestFailedException.Kind.CONFLICT);
+        return refused ? Future.succeededFuture(false) : Future.failedFuture(cause);
     }
 
     private JsonBody body(RoutingContext context) {
@@ -102,94 +138,29 @@ final class ExternalRoutes {
         return body;
     }
 
-    /** As in Consul, a registration keeps the checks that it does not name. */
-    private static List<CheckDefinition> merged(@Nullable ExternalService earlier, List<CheckDefinition> added) {
-        Map<String, CheckDefinition> checks = new LinkedHashMap<>();
-        if (earlier != null) {
-            earlier.definition().checks().forEach(check -> checks.put(check.id(), check));
-        }
-        added.forEach(check -> checks.put(check.id(), check));
-        return List.copyOf(checks.values());
-    }
-
-    /** A check with a definition is run; one without has the status that the client sets. */
-    private static CheckDefinition check(JsonBody body, String serviceId) {
-        if (!List.of("", serviceId).contains(body.text("ServiceID"))) {
-            throw new InvalidServiceException(
-                    "the checks of one request have to belong to one service: send a request for each");
-        }
-        String id = body.text("CheckID").isEmpty() ? body.text("Name") : body.text("CheckID");
-        if (id.isEmpty()) {
-            throw new InvalidServiceException("Missing CheckID or Name of a check");
-        }
-        JsonObject fields = new JsonObject();
-        body.object("Definition").forEach(field -> {
-            // Consul's Go client sends each duration under two names.
-            if (!field.getKey().endsWith("Duration")) {
-                fields.put(field.getKey(), field.getValue());
-            }
-        });
-        boolean probed = new JsonBody(fields).isSet();
-        String notes = !probed && !body.text("Output").isEmpty() ? body.text("Output") : body.text("Notes");
-        fields.put("Name", body.text("Name")).put("Notes", notes).put("Status", body.text("Status"));
-        body.refuseScopes();
-        // Fields of a check that the client has read.
-        body.ignore(
-                "Node",
-                "Notes",
-                "Output",
-                "ServiceName",
-                "ServiceTags",
-                "Type",
-                "Interval",
-                "Timeout",
-                "CreateIndex",
-                "ModifyIndex");
-        body.refuseUnread();
-        return probed
-                ? CheckBody.parse(new JsonBody(fields), id, id)
-                : CheckBody.parse(new JsonBody(fields.put("TTL", "1h")), id, id).toBuilder()
-                        .action(ExternalService.FIXED_STATUS)
-                        .build();
-    }
-
-    private void updateChecks(RoutingContext context, String node, List<JsonBody> checks) {
-        String serviceId = checks.isEmpty() ? "" : checks.get(0).text("ServiceID");
-        if (serviceId.isEmpty()) {
-            throw new InvalidServiceException(
-                    "a node without a service is not supported: add Service, or ServiceID to the check");
-        }
-        List<CheckDefinition> added =
-                checks.stream().map(check -> check(check, serviceId)).toList();
-        String label = DerivedLabel.ofInstance(serviceId, node);
-        Permit permit = Permit.of(context);
-        respond(
-                context,
-                owned(context, one -> one.node().equals(node) && one.id().equals(label))
-                        .compose(found -> {
-                            if (found.isEmpty()) {
-                                throw new InvalidServiceException("Unknown service ID \"" + serviceId
-                                        + "\" for the check: register the service first");
-                            }
-                            return changeChecks(permit, found.get(0), earlier -> merged(earlier, added));
-                        }));
+    private Future<Instance> updateChecks(RoutingContext context, CatalogBody body) {
+        String node = body.node().name();
+        String label = DerivedLabel.ofInstance(body.serviceId(), node);
+        return owned(context, one -> one.node().equals(node) && one.id().equals(label))
+                .compose(found -> {
+                    if (found.isEmpty()) {
+                        throw new InvalidServiceException("Unknown service ID \"" + body.serviceId()
+                                + "\" for the check: register the service first");
+                    }
+                    return changeChecks(Permit.of(context), found.get(0), body::checksAfter);
+                });
     }
 
     private Future<Instance> changeChecks(
             Permit permit, ExternalServices.Entry entry, Function<ExternalService, List<CheckDefinition>> checks) {
-        return external.register(
-                entry.service(),
-                entry.id(),
-                earlier -> {
-                    if (earlier == null) {
-                        throw new InvalidServiceException("the service has just been deregistered");
-                    }
-                    return new ExternalService(
-                            earlier.definition().withChecks(checks.apply(earlier)),
-                            earlier.node(),
-                            earlier.nodeAddress(),
-                            permit.userOrAgent());
-                },
+        return external.change(
+                entry,
+                earlier -> new ExternalService(
+                        earlier.definition().withChecks(checks.apply(earlier)),
+                        earlier.node(),
+                        earlier.nodeAddress(),
+                        permit.userOrAgent(),
+                        earlier.nodeState()),
                 permit.writer(entry.service()));
     }
 
@@ -214,7 +185,7 @@ final class ExternalRoutes {
                 });
     }
 
-    /** Removes a check, a service, or all services of a node. As in Consul, what does not exist is no error. */
+    /** Removes a check, a service, or a node with its services. As in Consul, what does not exist is no error. */
     void deregister(RoutingContext context) {
         JsonBody body = body(context);
         String node = body.text("Node");
@@ -244,8 +215,55 @@ final class ExternalRoutes {
                                                 .toList())
                                 .<Void>mapEmpty());
             }
-            return all.mapEmpty();
+            return all.compose(previous -> serviceId.isEmpty()
+                    ? deregisterOfNode(permit, node, checkId, found.isEmpty())
+                    : Future.succeededFuture());
         }));
+    }
+
+    /**
+     * Removes a node, or one of its checks.
+     *
+     * @param required whether the request has had no other effect, so that a missing permission is an error
+     */
+    private Future<Void> deregisterOfNode(Permit permit, String name, String checkId, boolean required) {
+        UnaryOperator<Optional<ExternalNode>> change = stored -> stored.filter(node -> !checkId.isEmpty())
+                .map(node -> new ExternalNode(
+                        node.name(),
+                        node.address(),
+                        node.state()
+                                .withChecks(node.state().checks().stream()
+                                        .filter(check -> !check.id().equals(checkId))
+                                        .toList())));
+        return nodes.read(name)
+                .compose(stored -> change.apply(stored.node()).equals(stored.node())
+                        ? Future.succeededFuture(false)
+                        : required ? permit.requireAll().map(true) : permit.ownsAll())
+                .compose(needed -> needed
+                        ? changeNode(permit, name, change)
+                                .compose(changed -> nodes.copyToServices(name, permit::writer))
+                        : Future.succeededFuture());
+    }
+
+    /** Removes an agent that has vanished from the lists. As in Consul, one that runs stays. */
+    void forceLeave(RoutingContext context) {
+        String name = context.pathParam("name");
+        Permit permit = Permit.of(context);
+        permit.requireAll()
+                .compose(owner -> listed.read())
+                .compose(all -> {
+                    if (!all.byName().containsKey(name)) {
+                        throw new RejectedException(404, "agent: No node found with name '" + name + "'");
+                    }
+                    return listed.vanishedKeys(name);
+                })
+                .compose(keys -> Future.all(keys.stream()
+                        .map(key -> permit.nodeWriter()
+                                .write(
+                                        List.of(new KeyValue.Compare(key + AgentRecord.ALIVE, 0)),
+                                        List.of(new KeyValue.Delete(key))))
+                        .toList()))
+                .onComplete(done -> context.response().end(), context::fail);
     }
 
     /** Returns the definitions that match. Fails unless the caller may write all of them. */

@@ -7,12 +7,14 @@ import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.common.JsonBody;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.dns.DerivedLabel;
+import dev.rollcall.registry.local.LocalNode;
 import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.local.RegistrationRefusedException;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Future;
@@ -142,11 +144,7 @@ final class RegistrationRoutes {
                 .compose(owner -> owner
                         ? services(context).setAgentMaintenance(enable, reason(context))
                         : maintainEach(context, enable))
-                .compose(ignored -> services.list())
-                .compose(all -> Future.join(all.stream()
-                        .map(LocalService::instance)
-                        .map(service -> table.await(service.service(), service.id()))
-                        .toList()));
+                .compose(ignored -> awaitAll());
         respond(context, shown);
     }
 
@@ -174,19 +172,46 @@ final class RegistrationRoutes {
         if (body.text("Name").isEmpty()) {
             throw new InvalidServiceException("Missing check name");
         }
-        if (serviceId.isEmpty()) {
-            throw new InvalidServiceException(
-                    "Missing ServiceID: checks of the node itself are not supported, only checks of a service");
-        }
         CheckDefinition check = CheckBody.parse(body, body.text("Name"), "");
-        withService(context, serviceId, service -> services(context).addCheck(service.service(), service.id(), check));
+        if (serviceId.isEmpty()) {
+            respond(context, changeNode(context, node -> node.addCheck(check)));
+        } else {
+            withService(
+                    context, serviceId, service -> services(context).addCheck(service.service(), service.id(), check));
+        }
+    }
+
+    /** A check of the node can take each service of this agent out of traffic, like its maintenance mode. */
+    private Future<Void> changeNode(RoutingContext context, Function<LocalNode, Future<Void>> change) {
+        Permit permit = Permit.of(context);
+        return permit.ownsAgent().compose(owner -> {
+            if (!owner) {
+                throw permit.notOwnerOfAgent();
+            }
+            NodeState before = services.node().state();
+            return change.apply(services.node())
+                    .compose(done -> services.node().state().equals(before) ? Future.succeededFuture() : awaitAll());
+        });
+    }
+
+    private Future<Void> awaitAll() {
+        return services.list()
+                .compose(all -> Future.join(all.stream()
+                        .map(LocalService::instance)
+                        .map(service -> table.await(service.service(), service.id()))
+                        .toList()))
+                .mapEmpty();
     }
 
     void deregisterCheck(RoutingContext context) {
         String id = context.pathParam("id");
         respond(
                 context,
-                withCheck(context, id, service -> services(context).removeCheck(service.service(), service.id(), id)));
+                withCheck(
+                        context,
+                        id,
+                        node -> node.removeCheck(id),
+                        service -> services(context).removeCheck(service.service(), service.id(), id)));
     }
 
     /** Sets the status of a TTL check, with the parameter {@code note} as its output. */
@@ -212,7 +237,10 @@ final class RegistrationRoutes {
         respond(
                 context,
                 withCheck(
-                        context, id, service -> services.report(service.service(), service.id(), id, status, output)));
+                        context,
+                        id,
+                        node -> node.report(id, status, output),
+                        service -> services.report(service.service(), service.id(), id, status, output)));
     }
 
     private void withService(RoutingContext context, String id, Function<Instance, Future<Void>> change) {
@@ -246,7 +274,24 @@ final class RegistrationRoutes {
                                         + "\". Ensure that the service ID is passed, not the service name.")));
     }
 
-    /** Changes each service of the caller that has a check with this id. Another team may use the same id. */
+    /** Changes each service of the caller that has a check with this id. Another team may use the same id, and so may the node. */
+    private Future<Void> withCheck(
+            RoutingContext context,
+            String id,
+            Function<LocalNode, Future<Void>> ofNode,
+            Function<Instance, Future<Void>> change) {
+        if (services.node().state().checks().stream()
+                .noneMatch(check -> check.id().equals(id) && !check.isMaintenance())) {
+            return withCheck(context, id, change);
+        }
+        return byCheck.apply(id)
+                .compose(all -> all.isEmpty()
+                        ? changeNode(context, ofNode)
+                        : withCheck(context, id, change)
+                                .compose(done -> Permit.of(context).ownsAgent())
+                                .compose(owner -> owner ? changeNode(context, ofNode) : Future.succeededFuture()));
+    }
+
     private Future<Void> withCheck(RoutingContext context, String id, Function<Instance, Future<Void>> change) {
         return byCheck.apply(id)
                 .compose(all -> Permit.of(context).requireAny(all, LocalViews::name))

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.consul;
 
+import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.model.Instance;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -14,21 +15,16 @@ record ServiceEntry(Instance instance, Attributes attributes, Node node, long in
     /** Weight of the registry that corresponds to Consul's default weight of 1. */
     static final int WEIGHT_UNIT = 100;
 
+    private static final Attributes SERVER = new Attributes(JsonObject.of(Attributes.ID, Nodes.SERVICE));
+
     static ServiceEntry of(Instance instance, String datacenter, long index) {
-        // Agents of earlier releases do not write their address.
-        String agentAddress = instance.details().agentAddress();
-        Attributes attributes = Attributes.parse(instance.details().consul());
         return new ServiceEntry(
-                instance,
-                attributes,
-                new Node(
-                        instance.agent().id(),
-                        agentAddress.isEmpty() ? instance.address() : agentAddress,
-                        datacenter,
-                        index,
-                        attributes.nodeMeta(),
-                        instance.details().external()),
-                index);
+                instance, Attributes.parse(instance.details().consul()), Node.of(instance, datacenter, index), index);
+    }
+
+    /** Returns the entry of an agent that holds the store, in the service {@code consul}. */
+    static ServiceEntry ofServer(Nodes.Server server, Node node) {
+        return new ServiceEntry(server.instance(), SERVER, node, node.index());
     }
 
     String name() {
@@ -39,14 +35,36 @@ record ServiceEntry(Instance instance, Attributes attributes, Node node, long in
         return attributes.text(Attributes.ID, instance.id());
     }
 
+    /** Returns the checks of the service. */
+    @SuppressWarnings("ReferenceEquality") // a record can have equal attributes
     List<Check> checks() {
-        return Check.of(this);
+        return attributes == SERVER ? List.of() : Check.of(this);
+    }
+
+    /** Returns the checks of the node and of the service. */
+    List<Check> allChecks() {
+        List<Check> all = node.checks();
+        all.addAll(checks());
+        return all;
     }
 
     /** Element of {@code /v1/health/service}. */
     JsonObject healthJson() {
+        return healthJson(allChecks());
+    }
+
+    /**
+     * Like {@link #healthJson()}, without the check of a living agent. A filter matches if any check does, so with that one, {@code
+     * Checks.Status != critical} would select all instances.
+     */
+    JsonObject healthJsonForFilter() {
+        List<Check> all = allChecks();
+        return healthJson(all.size() > 1 && node.agent() == Nodes.Agent.ALIVE ? all.subList(1, all.size()) : all);
+    }
+
+    private JsonObject healthJson(List<Check> shown) {
         JsonArray checks = new JsonArray();
-        checks().forEach(check -> checks.add(check.json()));
+        shown.forEach(check -> checks.add(check.json()));
         return new JsonObject()
                 .put("Node", node.json())
                 .put("Service", serviceJson())
@@ -66,17 +84,18 @@ record ServiceEntry(Instance instance, Attributes attributes, Node node, long in
                 .put("Weights", weights())
                 .put("EnableTagOverride", attributes.flag(Attributes.ENABLE_TAG_OVERRIDE))
                 .put("Proxy", proxy())
-                .put("Connect", new JsonObject())
+                .put("Connect", connect())
                 .put("PeerName", "")
                 .put("CreateIndex", index)
                 .put("ModifyIndex", index);
-        return withLocality(service, "Locality");
+        String socketPath = attributes.text(Attributes.SOCKET_PATH, "");
+        return withOptional(socketPath.isEmpty() ? service : service.put("SocketPath", socketPath), "");
     }
 
     /** Element of {@code /v1/catalog/service}. */
     JsonObject catalogJson() {
         JsonObject service = new JsonObject()
-                .put("ID", Node.id(node.name()))
+                .put("ID", node.id())
                 .put("Node", node.name())
                 .put("Address", node.address())
                 .put("Datacenter", node.datacenter())
@@ -91,20 +110,30 @@ record ServiceEntry(Instance instance, Attributes attributes, Node node, long in
                 .put("ServiceWeights", weights())
                 .put("ServiceMeta", meta())
                 .put("ServicePort", instance.port())
-                .put("ServiceSocketPath", "")
+                .put("ServiceSocketPath", attributes.text(Attributes.SOCKET_PATH, ""))
                 .put("ServiceEnableTagOverride", attributes.flag(Attributes.ENABLE_TAG_OVERRIDE))
                 .put("ServiceProxy", proxy())
-                .put("ServiceConnect", new JsonObject())
+                .put("ServiceConnect", connect())
                 .put("CreateIndex", index)
                 .put("ModifyIndex", index);
-        return withLocality(service, "ServiceLocality");
+        return withOptional(service, "Service");
     }
 
-    private JsonObject withLocality(JsonObject service, String field) {
+    private JsonObject connect() {
+        return attributes.flag(Attributes.CONNECT_NATIVE) ? JsonObject.of("Native", true) : new JsonObject();
+    }
+
+    private JsonObject withOptional(JsonObject service, String prefix) {
+        JsonArray ports = attributes.ports();
+        if (!ports.isEmpty()) {
+            service.put(prefix + "Ports", ports);
+        }
         String region = attributes.text(Attributes.REGION, "");
         return instance.zone().isEmpty() && region.isEmpty()
                 ? service
-                : service.put(field, new JsonObject().put("Region", region).put("Zone", instance.zone()));
+                : service.put(
+                        prefix + "Locality",
+                        new JsonObject().put("Region", region).put("Zone", instance.zone()));
     }
 
     private JsonObject taggedAddresses() {

@@ -5,12 +5,22 @@ import dev.rollcall.agent.access.LocalViews;
 import dev.rollcall.agent.http.Bodies;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.body.RejectedException;
-import dev.rollcall.agent.http.consul.TableQueries.Elements;
+import dev.rollcall.agent.http.consul.common.BlockingParameters;
+import dev.rollcall.agent.http.consul.common.BlockingQueries;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
+import dev.rollcall.agent.http.consul.query.Schema;
+import dev.rollcall.agent.http.consul.query.TableQueries;
+import dev.rollcall.agent.http.consul.query.TableQueries.Elements;
+import dev.rollcall.registry.Registry;
+import dev.rollcall.registry.agents.Nodes;
+import dev.rollcall.registry.check.CheckView;
 import dev.rollcall.registry.dns.DerivedLabel;
 import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.local.LocalServices;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.table.Lookup;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
@@ -18,12 +28,14 @@ import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Routes below {@code /v1/agent} that read the services of this agent and their health. */
@@ -37,38 +49,51 @@ final class ServiceRoutes {
             Map.of(Check.PASSING, 200, Check.WARNING, 429, Check.CRITICAL, 503, MAINTENANCE, 503);
 
     private final LocalServices services;
+    private final Lookup lookup;
     private final TableQueries queries;
+    private final BlockingQueries waiting;
     private final AgentInfo agent;
     private final Gate gate;
 
-    /** A local service. Its checks have their output, which is not in the catalog. */
-    private record Local(ServiceEntry entry, List<Check> checks) {
+    /** A local service. Its checks have their current output, which is not in the catalog. */
+    private record Local(ServiceEntry entry, List<Check> checks, boolean ownAddress) {
         static Local of(LocalService service, String datacenter) {
             ServiceEntry entry = ServiceEntry.of(service.instance(), datacenter, 0);
-            List<Check> checks = new ArrayList<>();
-            for (Check check : entry.checks()) {
-                if (service.checks().isEmpty() && !check.isMaintenance()) {
-                    continue; // Clients that compare the checks with their own would deregister it.
-                }
-                checks.add(service.checks().stream()
-                        .filter(view -> view.id().equals(check.id()))
-                        .findFirst()
-                        .map(view -> check.withOutput(view.description().notes(), view.output()))
-                        .orElse(check));
-            }
-            return new Local(entry, checks);
+            // Clients that compare the checks with their own would deregister one that stands for the status.
+            List<Check> checks = entry.checks().stream()
+                    .filter(check -> !service.checks().isEmpty() || check.isMaintenance())
+                    .map(check -> check.with(service.checks()))
+                    .toList();
+            return new Local(
+                    entry,
+                    checks,
+                    service.ownAddress()
+                            || service.instance().details().consul().isEmpty());
+        }
+
+        /** Includes those of the node. */
+        List<Check> allChecks() {
+            return Stream.concat(checks.stream(), storedChecks(entry.node())).toList();
         }
 
         String status() {
-            return checks.stream().anyMatch(Check::isMaintenance) ? MAINTENANCE : Check.worst(checks);
+            List<Check> all = allChecks();
+            return all.stream().anyMatch(Check::isMaintenance) ? MAINTENANCE : Check.worst(all);
         }
     }
 
-    ServiceRoutes(LocalServices services, TableQueries queries, AgentInfo agent, Gate gate) {
+    ServiceRoutes(Registry registry, TableQueries queries, BlockingQueries waiting, AgentInfo agent, Gate gate) {
         this.gate = gate;
-        this.services = services;
+        this.services = registry.services();
+        this.lookup = registry.table();
         this.queries = queries;
+        this.waiting = waiting;
         this.agent = agent;
+    }
+
+    /** As in Consul, an agent does not list the check of its own health. */
+    private static Stream<Check> storedChecks(Node node) {
+        return node.state().checks().stream().map(check -> Check.of(node, check));
     }
 
     void services(RoutingContext context) {
@@ -83,13 +108,21 @@ final class ServiceRoutes {
     }
 
     void checks(RoutingContext context) {
-        local(
+        Future<List<CheckView>> ofNode = gate.owned(context, List.of(Nodes.SERVICE))
+                .compose(owned ->
+                        owned.test(Nodes.SERVICE) ? services.node().checks() : Future.succeededFuture(List.of()));
+        TableQueries.read(
                 context,
-                all -> queries.select(
+                ofNode,
+                views -> local(
                         context,
-                        CHECKS,
-                        () -> all.stream().flatMap(service -> service.checks().stream()),
-                        found -> sendById(context, found, Check::id, Check::json)));
+                        all -> queries.select(
+                                context,
+                                CHECKS,
+                                () -> Stream.concat(
+                                        storedChecks(agent.node()).map(check -> check.with(views)),
+                                        all.stream().flatMap(service -> service.checks().stream())),
+                                found -> sendById(context, found, Check::id, Check::json))));
     }
 
     private <T> void sendById(
@@ -106,12 +139,47 @@ final class ServiceRoutes {
                                 .iterator()));
     }
 
+    /** With the parameter {@code hash}, it waits until the service has another {@code ContentHash}. */
     void service(RoutingContext context) {
-        String id = context.pathParam("id");
-        local(context, all -> {
-            Local service = find(all, id).orElseThrow(() -> new RejectedException(404, "unknown service ID: " + id));
-            ConsulResponse.json(context, agentService(service));
+        BlockingParameters parameters = BlockingParameters.parse(context);
+        String known = context.request().getParam("hash", "");
+        withService(context, service -> {
+            if (!hash(service).equals(known)) {
+                send(context, service);
+                return;
+            }
+            Instance instance = service.entry().instance();
+            Supplier<Future<Boolean>> unchanged = () -> services.find(instance.service(), instance.id())
+                    .map(found -> found.filter(now ->
+                                    hash(Local.of(now, agent.datacenter())).equals(known))
+                            .isPresent());
+            waiting.await(
+                    context,
+                    parameters.timeoutMs(),
+                    wake -> lookup.observe(
+                            instance.service(),
+                            (view, reset) ->
+                                    unchanged.get().expecting(same -> same).onFailure(changed -> wake.run()))::close,
+                    changed -> withService(context, current -> send(context, current)));
         });
+    }
+
+    private void withService(RoutingContext context, Consumer<Local> respond) {
+        String id = context.pathParam("id");
+        local(
+                context,
+                all -> respond.accept(
+                        find(all, id).orElseThrow(() -> new RejectedException(404, "unknown service ID: " + id))));
+    }
+
+    private void send(RoutingContext context, Local service) {
+        String hash = hash(service);
+        context.response().putHeader("X-Consul-ContentHash", hash);
+        ConsulResponse.json(context, agentService(service).put("ContentHash", hash));
+    }
+
+    private String hash(Local service) {
+        return HexFormat.of().toHexDigits(ServiceTags.hash(agentService(service).encode()));
     }
 
     void healthById(RoutingContext context) {
@@ -158,7 +226,7 @@ final class ServiceRoutes {
 
     private JsonObject health(Local service) {
         JsonArray checks = new JsonArray();
-        service.checks().forEach(check -> checks.add(check.json()));
+        service.allChecks().forEach(check -> checks.add(check.json()));
         return new JsonObject()
                 .put("AggregatedStatus", service.status())
                 .put("Service", agentService(service))
@@ -200,7 +268,7 @@ final class ServiceRoutes {
     private JsonObject agentService(Local local) {
         JsonObject service = local.entry().serviceJson().put("Datacenter", agent.datacenter());
         List.of("Proxy", "Connect", "CreateIndex", "ModifyIndex").forEach(service::remove);
-        return service;
+        return local.ownAddress() ? service : service.put("Address", "");
     }
 
     private void local(RoutingContext context, Consumer<List<Local>> respond) {

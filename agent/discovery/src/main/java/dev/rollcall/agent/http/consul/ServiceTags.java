@@ -75,7 +75,7 @@ final class ServiceTags {
         return sum;
     }
 
-    private static long hash(String text) {
+    static long hash(String text) {
         return UUID.nameUUIDFromBytes(text.getBytes(StandardCharsets.UTF_8)).getMostSignificantBits();
     }
 }

@@ -11,6 +11,7 @@ import dev.rollcall.registry.agents.AgentList.Entry;
 import dev.rollcall.registry.agents.AgentRecord;
 import dev.rollcall.registry.local.Presence;
 import dev.rollcall.registry.model.DnsLabel;
+import dev.rollcall.registry.model.NodeState;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -154,7 +155,7 @@ public final class AgentListRoutes {
         JsonArray urls = row.getJsonArray("peerUrls");
         String address = urls.isEmpty() ? "" : urls.getString(0).replaceAll("^.*://\\[?|\\]?:\\d+/?$", "");
         return new Entry(
-                new AgentRecord(name, address, "", "", "", null, List.of(), 0, List.of(), false, null),
+                new AgentRecord(name, address, "", "", "", null, List.of(), 0, List.of(), false, null, NodeState.NONE),
                 row.getValue("term") != null);
     }
 

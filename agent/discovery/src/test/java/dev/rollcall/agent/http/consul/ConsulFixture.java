@@ -3,18 +3,24 @@ package dev.rollcall.agent.http.consul;
 import dev.rollcall.agent.access.TestGate;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.dns.DnsConfig;
 import dev.rollcall.agent.etcd.rpc.MemoryBackend;
 import dev.rollcall.agent.grpc.ServerTransport;
 import dev.rollcall.agent.http.consul.common.BlockingQueries;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.registry.Registry;
+import dev.rollcall.registry.agents.NodeList;
+import dev.rollcall.registry.agents.Nodes;
+import dev.rollcall.registry.agents.ServerList;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.local.ExternalNodes;
 import dev.rollcall.registry.local.ExternalServices;
 import dev.rollcall.registry.local.LocalServicesOptions;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceDefinition;
@@ -43,6 +49,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /** Consul API of an agent on a real socket, with an in-memory store. */
 final class ConsulFixture implements AutoCloseable {
@@ -99,14 +106,35 @@ final class ConsulFixture implements AutoCloseable {
                         .put("name", "m1")
                         .put("role", "voter")
                         .put("leader", true)
+                        .put("term", 2)
                         .put("peerUrls", JsonArray.of("http://10.0.0.1:2380")));
-        AgentInfo agent =
-                new AgentInfo("n1", "dc1", () -> false, () -> "10.0.0.9", () -> Future.succeededFuture(members));
+        Supplier<Nodes.Host> self = () -> new Nodes.Host(
+                "n1", "10.0.0.9", Nodes.Agent.ALIVE, registry.services().node().state(), 0);
+        AgentInfo agent = new AgentInfo(
+                "n1",
+                "host-1",
+                "dc1",
+                () -> false,
+                self,
+                () -> Future.succeededFuture(members),
+                new DnsConfig(List.of(new HostPort("127.0.0.1", 8600)), "consul", 0, List.of()));
+        EventLoopExecutor loop = new EventLoopExecutor(vertx);
+        ExternalServices external = new ExternalServices(loop, store, registry.table());
+        NodeList nodes = new NodeList(
+                loop,
+                store,
+                new ServerList(agent.members(), loop::nanoTime),
+                self,
+                registry.table()::isOutdated,
+                1 << 20);
+        registry.services().node().onChange(nodes::selfChanged);
         server = vertx.createHttpServer();
         Router router = Router.router(vertx);
         routes = new ConsulRoutes(
                 registry,
-                new ExternalServices(new EventLoopExecutor(vertx), store, registry.table()),
+                external,
+                new ExternalNodes(loop, store, external),
+                nodes,
                 catalog,
                 agent,
                 blockingQueries,
@@ -155,7 +183,7 @@ final class ConsulFixture implements AutoCloseable {
                         .noneMatch(instance -> instance.id().equals(id)));
     }
 
-    private void write(Op op) {
+    void write(Op op) {
         Await.value(store.txn(List.of(), List.of(op), List.of()));
     }
 

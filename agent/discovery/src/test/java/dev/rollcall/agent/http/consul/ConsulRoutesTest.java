@@ -12,8 +12,10 @@ import dev.rollcall.registry.model.Status;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -32,17 +34,22 @@ class ConsulRoutesTest {
                         "", List.of(new CheckSummary("service:o1", "", "http", Status.PASSING)), "")));
         Response response = agent.get("/v1/health/service/orders");
         long index = response.index();
-        String expected = """
+        String expected =
+                """
                 [{"Node":{"ID":"%1$s","Node":"n2","Address":"10.0.0.7","Datacenter":"dc1",
-                  "TaggedAddresses":{"lan":"10.0.0.7","wan":"10.0.0.7"},"Meta":{},"CreateIndex":%2$d,"ModifyIndex":%2$d},
+                  "TaggedAddresses":{"lan":"10.0.0.7","wan":"10.0.0.7","lan_ipv4":"10.0.0.7","wan_ipv4":"10.0.0.7"},
+                  "Meta":{"consul-network-segment":"","consul-version":"1.20.0"},"CreateIndex":%2$d,"ModifyIndex":%2$d},
                 "Service":{"ID":"o1","Service":"orders","Tags":["v1"],"Address":"10.0.0.7","TaggedAddresses":{},
                   "Meta":{"k":"v"},"Port":8080,"Weights":{"Passing":1,"Warning":1},"EnableTagOverride":false,
                   "Proxy":{"Mode":"","MeshGateway":{},"Expose":{}},"Connect":{},"PeerName":"",
                   "CreateIndex":%2$d,"ModifyIndex":%2$d},
-                "Checks":[{"Node":"n2","CheckID":"service:o1","Name":"Service 'orders' check","Status":"passing",
+                "Checks":[{"Node":"n2","CheckID":"serfHealth","Name":"Serf Health Status","Status":"passing","Notes":"",
+                  "Output":"Agent alive and reachable","ServiceID":"","ServiceName":"","ServiceTags":[],"Type":"",
+                  "Interval":"","Timeout":"","ExposedPort":0,"Definition":{},"CreateIndex":%2$d,"ModifyIndex":%2$d},
+                  {"Node":"n2","CheckID":"service:o1","Name":"Service 'orders' check","Status":"passing",
                   "Notes":"","Output":"","ServiceID":"o1","ServiceName":"orders","ServiceTags":["v1"],"Type":"http",
                   "Interval":"","Timeout":"","ExposedPort":0,"Definition":{},"CreateIndex":%2$d,"ModifyIndex":%2$d}]}]
-                """.formatted(Node.id("n2"), index);
+                """.formatted(UUID.nameUUIDFromBytes("rollcall node n2".getBytes(StandardCharsets.UTF_8)), index);
         assertEquals(new JsonArray(expected), response.array());
         assertEquals("application/json", response.headers().get("Content-Type"));
         assertEquals("true", response.headers().get("X-Consul-KnownLeader"));
@@ -62,7 +69,9 @@ class ConsulRoutesTest {
         assertEquals("My_App", service.getString("ServiceName"));
         assertEquals("My_App:8080", service.getString("ServiceID"));
         assertEquals(5, service.getJsonObject("ServiceWeights").getInteger("Passing"));
-        assertEquals("{\"My_App\":[]}", agent.get("/v1/catalog/services").body().toString());
+        assertEquals(
+                "{\"consul\":[],\"My_App\":[]}",
+                agent.get("/v1/catalog/services").body().toString());
     }
 
     @Test
@@ -93,9 +102,9 @@ class ConsulRoutesTest {
         assertEquals(
                 List.of("service:critical", "_service_maintenance:draining", "service:starting"),
                 agent.filtered("/v1/health/state/critical", "", "CheckID"));
-        assertEquals(5, agent.get("/v1/health/state/any").array().size());
+        assertEquals(5 + 3, agent.get("/v1/health/state/any").array().size());
         assertEquals(5, agent.get("/v1/health/checks/orders").array().size());
-        assertEquals(5, agent.get("/v1/health/node/n2").array().size());
+        assertEquals(5 + 1, agent.get("/v1/health/node/n2").array().size());
         assertEquals(400, agent.get("/v1/health/state/good").status());
     }
 
@@ -126,8 +135,8 @@ class ConsulRoutesTest {
                         "\"blue\" in Service.Tags", List.of("o1"),
                         "Service.Tags is empty", List.of("o2"),
                         "Node.Datacenter == dc1 and not Checks.Status == critical", List.of("o1"),
-                        "Checks.Status != passing", List.of("o2"),
-                        "Service.Port == 8080", List.of("o1", "o2"),
+                        "Checks.CheckID == serfHealth and Checks.Status != passing", List.of("o2"),
+                        "Service.Port == 8080 and Checks.Status == passing", List.of("o1"),
                         "Service.Kind == \"\"", List.of("o1", "o2"))
                 .forEach((filter, ids) -> assertEquals(ids, agent.filtered(health, filter, ""), filter));
         assertEquals(
@@ -153,7 +162,7 @@ class ConsulRoutesTest {
     @Test
     void listsNodesWithTheirServices() {
         agent.put("orders", "o1", Status.PASSING);
-        assertEquals(List.of("n1", "n2"), agent.filtered("/v1/catalog/nodes", "", "Node"));
+        assertEquals(List.of("m1", "n1", "n2"), agent.filtered("/v1/catalog/nodes", "", "Node"));
         JsonObject node = agent.get("/v1/catalog/node/n2").object();
         assertEquals("10.0.0.7", node.getJsonObject("Node").getString("Address"));
         assertEquals(

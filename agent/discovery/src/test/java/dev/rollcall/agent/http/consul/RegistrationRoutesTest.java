@@ -101,8 +101,8 @@ class RegistrationRoutesTest {
                 service.getJsonObject("TaggedAddresses"));
         assertEquals(3, service.getJsonObject("Weights").getInteger("Passing"));
         assertEquals(
-                "service:w1:1", entry.getJsonArray("Checks").getJsonObject(0).getString("CheckID"));
-        assertEquals("two", entry.getJsonArray("Checks").getJsonObject(1).getString("CheckID"));
+                "service:w1:1", entry.getJsonArray("Checks").getJsonObject(1).getString("CheckID"));
+        assertEquals("two", entry.getJsonArray("Checks").getJsonObject(2).getString("CheckID"));
         String replaced =
                 "{\"ID\":\"w1\",\"Name\":\"web\",\"Port\":80,\"Checks\":[{\"CheckID\":\"two\",\"TTL\":\"10s\",\"Status\":\"passing\"}]}";
         register(replaced);
@@ -127,7 +127,7 @@ class RegistrationRoutesTest {
         register("{\"Name\":\"batch\"}");
         assertEquals(1, passing("batch"));
         JsonObject service = agent.get("/v1/agent/service/batch").object();
-        assertEquals("10.0.0.9", service.getString("Address"));
+        assertEquals("", service.getString("Address"));
         assertEquals(0, service.getInteger("Port"));
     }
 
@@ -155,7 +155,7 @@ class RegistrationRoutesTest {
             assertEquals(0, passing("My_App"));
         }
         agent.put("/v1/agent/service/deregister/My_App:8080", "");
-        assertEquals("{}", agent.get("/v1/catalog/services").body().toString());
+        assertEquals("{\"consul\":[]}", agent.get("/v1/catalog/services").body().toString());
     }
 
     @Test

@@ -19,11 +19,14 @@ import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.net.text.HostNames;
 import dev.rollcall.net.text.TextFile;
 import dev.rollcall.registry.dns.DerivedLabel;
+import dev.rollcall.registry.local.NodeSettings;
+import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -192,7 +195,31 @@ public final class ConfigLoader {
                 settings.bool(Flag.ENABLE_SCRIPT_CHECKS, false),
                 DnsFlags.read(settings, zone),
                 settings.value(Flag.HOLD_SERVICES, Set.of(), ConfigLoader::serviceNames),
-                settings.bool(Flag.HOLD_USED_ONLY, false));
+                settings.bool(Flag.HOLD_USED_ONLY, false),
+                node());
+    }
+
+    /** Accepts Consul's {@code key:value}, and {@code key=value} as other flags do. */
+    private NodeSettings node() throws ConfigException {
+        Settings.Setting setting = settings.get(Flag.NODE_META);
+        if (setting == null) {
+            return NodeSettings.NONE;
+        }
+        Map<String, String> meta = new HashMap<>();
+        for (String text : setting.values()) {
+            String[] pair = text.split("[:=]", 2);
+            if (pair.length < 2 || pair[0].isEmpty()) {
+                throw setting.wrong("'" + text + "' is not of the form key:value");
+            }
+            if (meta.put(pair[0], pair[1]) != null) {
+                throw setting.wrong("the key " + pair[0] + " is repeated: remove one");
+            }
+        }
+        try {
+            return new NodeSettings("", meta, List.of());
+        } catch (InvalidServiceException e) {
+            throw setting.wrong(String.valueOf(e.getMessage()));
+        }
     }
 
     /** Accepts the names that clients of Consul register, such as {@code my_app}. */

@@ -19,6 +19,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Parses the DNS flags. */
 final class DnsFlags {
@@ -34,19 +35,24 @@ final class DnsFlags {
     /** @param zone zone of the agent; empty for none */
     static DnsConfig read(Settings settings, String zone) throws ConfigException {
         List<HostPort> listen = settings.value(Flag.DNS_LISTEN, List.of(), DnsFlags::addresses);
-        Settings.Setting recursor = settings.get(Flag.DNS_RECURSOR);
-        List<HostPort> recursors = Values.read(recursor, List.of(), DnsFlags::recursors);
-        for (HostPort server : recursors) {
-            if (recursor != null && listen.stream().anyMatch(own -> receives(own, server))) {
-                throw recursor.wrong(server + " is the --dns-listen address of this agent: use another name server");
-            }
-        }
         return new DnsConfig(
                 listen,
                 settings.value(Flag.DNS_DOMAIN, DnsZone.DEFAULT_DOMAIN, DnsFlags::domain),
                 settings.value(Flag.DNS_TTL, 0, DnsFlags::ttl),
-                recursors,
-                settings.value(Flag.DNS_BALANCE, DnsBalance.ROUND_ROBIN, text -> balance(text, zone)));
+                servers(settings.get(Flag.DNS_RECURSOR), listen),
+                settings.value(Flag.DNS_BALANCE, DnsBalance.ROUND_ROBIN, text -> balance(text, zone)),
+                servers(settings.get(Flag.DNS_FALLBACK), listen));
+    }
+
+    private static List<HostPort> servers(Settings.@Nullable Setting setting, List<HostPort> listen)
+            throws ConfigException {
+        List<HostPort> servers = Values.read(setting, List.of(), DnsFlags::recursors);
+        for (HostPort server : servers) {
+            if (setting != null && listen.stream().anyMatch(own -> receives(own, server))) {
+                throw setting.wrong(server + " is the --dns-listen address of this agent: use another name server");
+            }
+        }
+        return servers;
     }
 
     private static DnsBalance balance(String rule, String zone) throws ConfigException {

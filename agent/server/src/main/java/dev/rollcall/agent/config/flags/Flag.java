@@ -110,6 +110,13 @@ public enum Flag {
             "--service-zone",
             "Zone of this agent, and the default zone of the services of its flags and files.",
             Trait.OURS),
+    NODE_META(
+            Section.AGENT,
+            "K:V",
+            "",
+            "Metadata entry of this host, in Consul's API and DNS.",
+            Trait.OURS,
+            Trait.REPEATED),
     PROTECTION(
             Section.AGENT,
             "on|off",
@@ -147,6 +154,12 @@ public enum Flag {
             "IP:PORT,..",
             "",
             "Name servers for names outside --dns-domain; without it, such queries are refused. Default port: 53.",
+            Trait.OURS),
+    DNS_FALLBACK(
+            Section.DNS,
+            "IP:PORT,..",
+            "",
+            "Name servers for names inside --dns-domain that are unknown here, such as the Consul that you move from.",
             Trait.OURS),
 
     LISTEN_PEER_URLS(Section.VOTER, "URL,..", "this member's peer URLs", "URLs to listen on for peer traffic."),

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.consul;
+package dev.rollcall.agent.http.consul.query;
 
 import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.agent.catalog.Catalog;
@@ -19,13 +19,13 @@ import java.util.function.ToLongFunction;
  * @param state returns an immutable object that is replaced when the list changes
  * @param subscribe subscribes a listener to its changes
  */
-record Topic<S extends Lookup.Result>(
+public record Topic<S extends Lookup.Result>(
         Supplier<Future<S>> read,
         ToLongFunction<S> index,
         Function<S, Object> state,
         Function<Runnable, Subscription> subscribe) {
     /** Returns the topic of one service. */
-    static Topic<Lookup.Found> service(RoutingContext context, Lookup lookup, String name) {
+    public static Topic<Lookup.Found> service(RoutingContext context, Lookup lookup, String name) {
         ReadScope scope = ReadScope.of(context);
         return new Topic<>(
                 () -> scope.read(name, () -> lookup.find(name)),
@@ -35,7 +35,7 @@ record Topic<S extends Lookup.Result>(
     }
 
     /** Returns the topic of all services that a request may read. */
-    static Topic<Selection> all(RoutingContext context, Catalog catalog, ToLongFunction<Selection> index) {
+    public static Topic<Selection> all(RoutingContext context, Catalog catalog, ToLongFunction<Selection> index) {
         return new Topic<>(() -> catalog.all(context), index, all -> all, catalog::subscribe);
     }
 }

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.consul;
+package dev.rollcall.agent.http.consul.query;
 
 import dev.rollcall.registry.table.Lookup;
 

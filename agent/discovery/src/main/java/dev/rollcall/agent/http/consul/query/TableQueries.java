@@ -1,9 +1,8 @@
-package dev.rollcall.agent.http.consul;
+package dev.rollcall.agent.http.consul.query;
 
 import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.catalog.PagedList;
-import dev.rollcall.agent.catalog.Selection;
 import dev.rollcall.agent.catalog.filter.Filter;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.body.RejectedException;
@@ -13,6 +12,7 @@ import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.discovery.IncompleteLists;
 import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Responds to queries on the endpoint table: waits for a change if the request asks for it, applies the filter, and sends
  * the result with its index. Thread-safe.
  */
-final class TableQueries {
+public final class TableQueries {
     /**
      * How long a query waits whose index this agent does not know yet. The client got it from another agent, or before
      * the store was restored from a backup.
@@ -52,10 +52,16 @@ final class TableQueries {
      *
      * @param schema fields for filters
      * @param json encodes one element
+     * @param tested encodes it for a filter
      */
-    record Elements<T>(Schema schema, Function<T, JsonObject> json) {}
+    public record Elements<T>(Schema schema, Function<T, JsonObject> json, Function<T, JsonObject> tested) {
+        public Elements(Schema schema, Function<T, JsonObject> json) {
+            this(schema, json, json);
+        }
+    }
 
-    TableQueries(Lookup lookup, Catalog catalog, String datacenter, ListResponses lists, BlockingQueries waiting) {
+    public TableQueries(
+            Lookup lookup, Catalog catalog, String datacenter, ListResponses lists, BlockingQueries waiting) {
         this.lookup = lookup;
         this.catalog = catalog;
         this.datacenter = datacenter;
@@ -64,13 +70,18 @@ final class TableQueries {
     }
 
     /** Responds with a JSON array. */
-    <S extends Lookup.Result, T> void list(
+    public <S extends Lookup.Result, T> void list(
             RoutingContext context, Topic<S> topic, Elements<T> elements, Function<S, Stream<T>> content) {
         JsonFields.Condition filter = filter(context, elements);
         await(
                 context,
                 topic,
                 list -> list(context, topic.state().apply(list), elements, filter, () -> content.apply(list)));
+    }
+
+    /** Sends a JSON array after {@link #await}; see {@link #sendShared} for the state. */
+    public <T> void list(RoutingContext context, Object state, Elements<T> elements, Supplier<Stream<T>> content) {
+        list(context, state, elements, filter(context, elements), content);
     }
 
     private <T> void list(
@@ -87,7 +98,7 @@ final class TableQueries {
         }
     }
 
-    static <T> ListResponses.Format<T> format(RoutingContext context, Elements<T> elements) {
+    public static <T> ListResponses.Format<T> format(RoutingContext context, Elements<T> elements) {
         return new ListResponses.Format<>(
                 "[",
                 "]",
@@ -97,44 +108,31 @@ final class TableQueries {
     /**
      * Responds with a JSON array about all services.
      *
-     * @param paged sends the response of an agent that does not hold them
+     * @param pages returns what turns each page of the store into a list, if this agent does not hold the services; otherwise null
      */
-    <T> void listAll(
+    public <S extends Lookup.Result, T> void listAll(
             RoutingContext context,
-            Topic<Selection> topic,
+            Topic<S> topic,
             Elements<T> elements,
-            Function<Selection, Stream<T>> content,
-            Consumer<Selection> paged) {
+            Function<S, Stream<T>> content,
+            Function<S, @Nullable Function<List<ServiceView>, S>> pages) {
         JsonFields.Condition filter = filter(context, elements);
         await(context, topic, all -> {
-            if (all.paged()) {
-                paged.accept(all);
-            } else {
+            Function<List<ServiceView>, S> ofPage = pages.apply(all);
+            if (ofPage == null) {
                 list(context, all, elements, filter, () -> content.apply(all));
+            } else {
+                send(
+                        context,
+                        new PagedList<>(
+                                format(context, elements),
+                                page -> matching(context, elements, content.apply(ofPage.apply(page)))));
             }
         });
     }
 
-    /** Responds with a JSON array whose elements come from single instances of any service. */
-    <T> void listAll(
-            RoutingContext context,
-            Topic<Selection> topic,
-            Elements<T> elements,
-            Function<Selection, Stream<T>> content) {
-        listAll(
-                context,
-                topic,
-                elements,
-                content,
-                all -> send(
-                        context,
-                        new PagedList<>(
-                                format(context, elements),
-                                page -> matching(context, elements, content.apply(all.with(page))))));
-    }
-
     /** Returns the elements that match the filter of a request. */
-    <T> Future<List<T>> matching(RoutingContext context, Elements<T> elements, Stream<T> content) {
+    public <T> Future<List<T>> matching(RoutingContext context, Elements<T> elements, Stream<T> content) {
         JsonFields.Condition filter = filter(context, elements);
         return filter == null ? Future.succeededFuture(content.toList()) : matching(elements, filter, () -> content);
     }
@@ -142,11 +140,11 @@ final class TableQueries {
     private <T> Future<List<T>> matching(
             Elements<T> elements, JsonFields.Condition filter, Supplier<Stream<T>> content) {
         return catalog.run(deadline -> content.get()
-                .filter(element -> filter.test(elements.json().apply(element), deadline))
+                .filter(element -> filter.test(elements.tested().apply(element), deadline))
                 .toList());
     }
 
-    void send(RoutingContext context, PagedList<?> list) {
+    public void send(RoutingContext context, PagedList<?> list) {
         ConsulResponse.jsonHead(context);
         list.send(context, catalog.scans());
     }
@@ -156,7 +154,7 @@ final class TableQueries {
      *
      * @param state see {@link SharedLists#get}
      */
-    void sendShared(RoutingContext context, Object state, Supplier<Iterator<Buffer>> encode) {
+    public void sendShared(RoutingContext context, Object state, Supplier<Iterator<Buffer>> encode) {
         StringBuilder query = new StringBuilder(context.request().path());
         for (String name : CONTENT_PARAMETERS) {
             if (context.request().params().contains(name)) {
@@ -168,17 +166,17 @@ final class TableQueries {
         send(context, shared.get(query.toString(), state, encode));
     }
 
-    static boolean hasFilter(RoutingContext context) {
+    public static boolean hasFilter(RoutingContext context) {
         return !context.request().getParam("filter", "").isBlank();
     }
 
     /** Refuses an invalid filter, before a query waits. */
-    static void checkFilter(RoutingContext context, Elements<?> elements) {
+    public static void checkFilter(RoutingContext context, Elements<?> elements) {
         filter(context, elements);
     }
 
     /** Passes on the elements that match the filter of a request. */
-    <T> void select(
+    public <T> void select(
             RoutingContext context, Elements<T> elements, Supplier<Stream<T>> content, Consumer<Stream<T>> respond) {
         select(context, elements, filter(context, elements), content, respond);
     }
@@ -206,7 +204,7 @@ final class TableQueries {
     }
 
     /** Sends a JSON response in parts. */
-    void send(RoutingContext context, Iterator<Buffer> parts) {
+    public void send(RoutingContext context, Iterator<Buffer> parts) {
         ConsulResponse.jsonHead(context);
         if (!lists.send(context, parts)) {
             ConsulResponse.error(
@@ -215,7 +213,7 @@ final class TableQueries {
     }
 
     /** Waits for a change if the request has an index, sets the response headers, and passes on the list. */
-    <S extends Lookup.Result> void await(RoutingContext context, Topic<S> topic, Consumer<S> respond) {
+    public <S extends Lookup.Result> void await(RoutingContext context, Topic<S> topic, Consumer<S> respond) {
         BlockingParameters parameters = BlockingParameters.parse(context);
         CommonParameters.requireDatacenter(context, datacenter);
         long known = parameters.index();
@@ -267,7 +265,7 @@ final class TableQueries {
     }
 
     /** Passes on a result. Its failure, or an exception of the receiver, fails the request. */
-    static <T> void read(RoutingContext context, Future<T> result, Consumer<T> receiver) {
+    public static <T> void read(RoutingContext context, Future<T> result, Consumer<T> receiver) {
         result.map(value -> {
                     receiver.accept(value);
                     return true;
@@ -280,6 +278,12 @@ final class TableQueries {
         // Clients reject responses beyond a maximum age, so the few seconds between two queries of the store are not
         // reported.
         new ConsulResponse.Meta(index, outdated ? lookup.ageMs() : 0, !outdated).set(context);
+        if (context.request().params().contains("cached")) {
+            // The table is the cache that a watch keeps current.
+            context.response()
+                    .putHeader("X-Cache", "HIT")
+                    .putHeader("Age", Long.toString(outdated ? lookup.ageMs() / 1_000 : 0));
+        }
         boolean stale = outdated || context.request().params().contains("stale");
         context.response().putHeader("X-Consul-Effective-Consistency", stale ? "stale" : "leader");
     }

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.consul;
+package dev.rollcall.agent.http.consul.query;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

@@ -1,12 +1,12 @@
-package dev.rollcall.agent.http.consul;
+package dev.rollcall.agent.http.consul.query;
 
 import com.google.re2j.Pattern;
 import dev.rollcall.agent.base.Booleans;
 import dev.rollcall.agent.catalog.filter.FilterException;
 import dev.rollcall.agent.catalog.filter.FilterFields;
 import dev.rollcall.agent.catalog.filter.InterruptibleText;
-import dev.rollcall.agent.http.consul.JsonFields.Selector;
-import dev.rollcall.agent.http.consul.Schema.Kind;
+import dev.rollcall.agent.http.consul.query.JsonFields.Selector;
+import dev.rollcall.agent.http.consul.query.Schema.Kind;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;

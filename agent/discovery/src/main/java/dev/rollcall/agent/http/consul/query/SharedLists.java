@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.consul;
+package dev.rollcall.agent.http.consul.query;
 
 import io.vertx.core.buffer.Buffer;
 import java.lang.ref.WeakReference;

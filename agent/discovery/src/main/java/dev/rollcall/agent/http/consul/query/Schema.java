@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.consul;
+package dev.rollcall.agent.http.consul.query;
 
 import dev.rollcall.agent.catalog.filter.FilterFields.Operator;
 import java.util.Map;
@@ -8,7 +8,7 @@ import java.util.TreeMap;
  * Fields that a filter can test in one kind of JSON object, with their types. Source: the tables in Consul's API
  * documentation.
  */
-final class Schema {
+public final class Schema {
     /** Type of a field, which determines the valid operators. */
     enum Kind {
         TEXT,
@@ -30,26 +30,26 @@ final class Schema {
     }
 
     /** Elements of {@code /v1/health/service}. */
-    static final Schema HEALTH = new Schema()
+    public static final Schema HEALTH = new Schema()
             .node("Node.", "Meta")
             .service("Service.", "Service")
             .check("Checks.")
             .put("Checks", Kind.LIST);
 
     /** Elements of {@code /v1/catalog/service}. */
-    static final Schema CATALOG = new Schema().node("", "NodeMeta").service("Service", "ServiceName");
+    public static final Schema CATALOG = new Schema().node("", "NodeMeta").service("Service", "ServiceName");
 
     /** Elements of {@code /v1/catalog/nodes}. */
-    static final Schema NODES = new Schema().node("", "Meta");
+    public static final Schema NODES = new Schema().node("", "Meta");
 
     /** Health checks. */
-    static final Schema CHECKS = new Schema().check("");
+    public static final Schema CHECKS = new Schema().check("");
 
     /** Elements of {@code /v1/agent/services}. */
-    static final Schema SERVICES = new Schema().service("", "Service");
+    public static final Schema SERVICES = new Schema().service("", "Service");
 
     /** Elements of {@code /v1/agent/members}. */
-    static final Schema MEMBERS = new Schema()
+    public static final Schema MEMBERS = new Schema()
             .texts("", "Name", "Addr")
             .put("Port", Kind.NUMBER)
             .put("Status", Kind.NUMBER)

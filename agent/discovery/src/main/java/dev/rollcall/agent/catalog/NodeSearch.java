@@ -1,0 +1,148 @@
+package dev.rollcall.agent.catalog;
+
+import dev.rollcall.registry.agents.NodeList;
+import dev.rollcall.registry.agents.Nodes;
+import dev.rollcall.registry.dns.DnsCatalog;
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceDetails;
+import dev.rollcall.registry.model.NodeState;
+import io.vertx.core.Future;
+import io.vertx.core.MultiMap;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.json.JsonObject;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Adds nodes to the indexes for DNS. An agent that does not hold all services asks a voter, so that it need not follow all agents.
+ * Thread-safe.
+ */
+final class NodeSearch implements DnsCatalog {
+    private static final long TIMEOUT_MS = 2_000;
+    private static final long KEPT_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final int MAX_KEPT = 256;
+    private static final int MAX_RUNNING = 8;
+
+    private final DnsCatalog services;
+    private final Catalog catalog;
+    private final NodeList nodes;
+    private final VoterClient voter;
+    private final EventLoopExecutor loop;
+
+    // Confined to the loop.
+    private final Map<String, Answer> kept = new HashMap<>();
+    private int running;
+
+    private record Answer(Future<List<Instance>> node, long askedNanos) {}
+
+    NodeSearch(DnsCatalog services, Catalog catalog, NodeList nodes, VoterClient voter, EventLoopExecutor loop) {
+        this.services = services;
+        this.catalog = catalog;
+        this.nodes = nodes;
+        this.voter = voter;
+        this.loop = loop;
+    }
+
+    @Override
+    public Future<List<Instance>> at(String address) {
+        return services.at(address);
+    }
+
+    @Override
+    public Future<Boolean> hasTag(String tag) {
+        return services.hasTag(tag);
+    }
+
+    /** If none responds, the cause may be their published URLs. */
+    @Override
+    public Future<List<Instance>> servers() {
+        return nodes.servers()
+                .map(all -> all.stream()
+                        .filter(server -> server.responds() || all.stream().noneMatch(Nodes.Server::responds))
+                        .map(Nodes.Server::instance)
+                        .toList());
+    }
+
+    @Override
+    public Future<List<Instance>> node(String name) {
+        return catalog.isLocal() ? find(name) : loop.call(() -> remote(name));
+    }
+
+    private Future<List<Instance>> find(String name) {
+        return nodes.read().compose(all -> {
+            Nodes.Host host = all.byName().get(name);
+            if (host != null && !host.address().isEmpty()) {
+                return Future.succeededFuture(
+                        instance(host.address(), host.state().meta()));
+            }
+            return catalog.search(new InstanceSearch(InstanceSearch.By.AGENT, name))
+                    .map(found -> found.isEmpty() ? found : instance(found.get(0)));
+        });
+    }
+
+    private Future<List<Instance>> remote(String name) {
+        long now = loop.nanoTime();
+        Answer known = kept.get(name);
+        if (known != null && now - known.askedNanos() < KEPT_NANOS) {
+            return known.node();
+        }
+        if (running >= MAX_RUNNING) {
+            throw new CatalogException("too many searches for nodes (limit " + MAX_RUNNING + ")");
+        }
+        if (kept.size() >= MAX_KEPT) {
+            kept.clear();
+        }
+        running++;
+        Future<List<Instance>> node = loop.withTimeout(TIMEOUT_MS, ask(name))
+                .andThen(done -> running--)
+                .recover(noVoter -> find(name));
+        kept.put(name, new Answer(node, now));
+        return node;
+    }
+
+    private Future<List<Instance>> ask(String name) {
+        // The filter leaves out the services.
+        String uri = "/v1/catalog/node/"
+                + URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20") + "?filter=ID+is+empty";
+        return voter.send(HttpMethod.GET, uri, MultiMap.caseInsensitiveMultiMap(), TIMEOUT_MS, request -> {})
+                .compose(response -> response.resume().body().map(body -> {
+                    if (response.statusCode() != 200) {
+                        throw new CatalogException("the voter responds with " + response.statusCode());
+                    }
+                    if (!(body.toJsonValue() instanceof JsonObject json)) {
+                        return List.of();
+                    }
+                    JsonObject node = json.getJsonObject("Node");
+                    Map<String, String> meta = new TreeMap<>();
+                    node.getJsonObject("Meta")
+                            .forEach(pair -> meta.put(pair.getKey(), String.valueOf(pair.getValue())));
+                    // Consul's API adds these to each agent.
+                    meta.keySet().removeAll(Set.of("consul-network-segment", "consul-version"));
+                    return instance(node.getString("Address"), meta);
+                }));
+    }
+
+    private static List<Instance> instance(Instance onNode) {
+        InstanceDetails details = onNode.details();
+        return instance(
+                details.agentAddress().isEmpty() ? onNode.address() : details.agentAddress(),
+                NodeState.decode(details.node()).meta());
+    }
+
+    private static List<Instance> instance(String address, Map<String, String> meta) {
+        return address.isEmpty()
+                ? List.of()
+                : List.of(Instance.builder("node", "node", new AgentIdentity("node", 0))
+                        .address(address, 0)
+                        .meta(meta)
+                        .build());
+    }
+}

@@ -1,0 +1,159 @@
+package dev.rollcall.agent.http.consul;
+
+import dev.rollcall.agent.http.consul.common.JsonBody;
+import dev.rollcall.registry.agents.ExternalNode;
+import dev.rollcall.registry.local.ExternalService;
+import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.NodeState;
+import dev.rollcall.registry.model.ServiceDefinition;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The body of {@code /v1/catalog/register}.
+ *
+ * @param node without checks
+ * @param keepNode whether a node that exists stays as it is
+ * @param serviceId of the service, or of the checks if there is none; empty if the request is about the node alone
+ * @param checks those of the service
+ * @param nodeChecks those without a service and without a definition
+ */
+record CatalogBody(
+        ExternalNode node,
+        boolean keepNode,
+        @Nullable ServiceDefinition service,
+        String serviceId,
+        List<CheckDefinition> checks,
+        List<NodeState.Check> nodeChecks) {
+
+    /** @throws InvalidServiceException if the body is not valid */
+    static CatalogBody parse(JsonBody body) {
+        String name = body.text("Node");
+        boolean keepNode = body.flag("SkipNodeUpdate");
+        if (body.text("Address").isEmpty() && !keepNode) {
+            throw new InvalidServiceException("Must provide address if SkipNodeUpdate is not set");
+        }
+        ExternalNode node = new ExternalNode(
+                name,
+                body.text("Address"),
+                new NodeState(body.text("ID"), body.textMap("NodeMeta"), body.textMap("TaggedAddresses"), List.of()));
+        List<JsonBody> given = new ArrayList<>(body.objects("Checks"));
+        JsonBody single = new JsonBody(body.object("Check"));
+        if (single.isSet()) {
+            given.add(0, single);
+        }
+        ServiceDefinition service = service(body.object("Service"), name);
+        body.ignore("Locality");
+        body.refuseUnread();
+        String serviceId = service != null
+                ? Attributes.parse(service.consul()).text(Attributes.ID, "")
+                : given.stream()
+                        .map(check -> check.text("ServiceID"))
+                        .filter(id -> !id.isEmpty())
+                        .findFirst()
+                        .orElse("");
+        List<CheckDefinition> checks = new ArrayList<>(service == null ? List.of() : service.checks());
+        List<NodeState.Check> nodeChecks = new ArrayList<>();
+        for (JsonBody each : given) {
+            CheckDefinition check = check(each, serviceId);
+            if (each.text("ServiceID").isEmpty() && check.action().equals(ExternalService.FIXED_STATUS)) {
+                nodeChecks.add(new NodeState.Check(
+                        check.id(),
+                        each.text("Name"),
+                        each.text("Type"),
+                        check.initialStatus(),
+                        each.text("Notes"),
+                        each.text("Output")));
+            } else if (serviceId.isEmpty()) {
+                throw new InvalidServiceException(
+                        "only checks of a service are run: add Service or ServiceID, or leave out the Definition of the check");
+            } else {
+                checks.add(check);
+            }
+        }
+        return new CatalogBody(node, keepNode, service, serviceId, checks, nodeChecks);
+    }
+
+    private static @Nullable ServiceDefinition service(JsonObject json, String node) {
+        if (!new JsonBody(json).isSet()) {
+            return null;
+        }
+        // A native service needs nothing of the mesh from an agent.
+        boolean isNative = JsonObject.of("Native", true).equals(json.getValue("Connect"));
+        if (isNative) {
+            json.remove("Connect");
+        }
+        ServiceDefinition service = ServiceBody.parse(new JsonBody(json), node);
+        return isNative
+                ? service.withConsul(new JsonObject(service.consul())
+                        .put(Attributes.CONNECT_NATIVE, true)
+                        .encode())
+                : service;
+    }
+
+    /** A check with a definition is run; one without has the status that the client sets. */
+    private static CheckDefinition check(JsonBody body, String serviceId) {
+        if (!List.of("", serviceId).contains(body.text("ServiceID"))) {
+            throw new InvalidServiceException(
+                    "the checks of one request have to belong to one service: send a request for each");
+        }
+        String id = body.text("CheckID").isEmpty() ? body.text("Name") : body.text("CheckID");
+        if (id.isEmpty()) {
+            throw new InvalidServiceException("Missing CheckID or Name of a check");
+        }
+        JsonObject fields = new JsonObject();
+        body.object("Definition").forEach(field -> {
+            // Consul's Go client sends each duration under two names.
+            if (!field.getKey().endsWith("Duration")) {
+                fields.put(field.getKey(), field.getValue());
+            }
+        });
+        boolean probed = new JsonBody(fields).isSet();
+        String notes = !probed && !body.text("Output").isEmpty() ? body.text("Output") : body.text("Notes");
+        fields.put("Name", body.text("Name")).put("Notes", notes).put("Status", body.text("Status"));
+        body.refuseScopes();
+        // Fields of a check that the client has read.
+        body.ignore(
+                "Node",
+                "Notes",
+                "Output",
+                "ServiceName",
+                "ServiceTags",
+                "Type",
+                "Interval",
+                "Timeout",
+                "CreateIndex",
+                "ModifyIndex");
+        body.refuseUnread();
+        return probed
+                ? CheckBody.parse(new JsonBody(fields), id, id)
+                : CheckBody.parse(new JsonBody(fields.put("TTL", "1h")), id, id).toBuilder()
+                        .action(ExternalService.FIXED_STATUS)
+                        .build();
+    }
+
+    /** Returns the node after this request. As in Consul, it keeps the checks that the request does not name. */
+    ExternalNode after(Optional<ExternalNode> stored) {
+        ExternalNode base = keepNode ? stored.orElse(node) : node;
+        Map<String, NodeState.Check> all = new LinkedHashMap<>();
+        stored.ifPresent(earlier -> earlier.state().checks().forEach(check -> all.put(check.id(), check)));
+        nodeChecks.forEach(check -> all.put(check.id(), check));
+        return new ExternalNode(base.name(), base.address(), base.state().withChecks(List.copyOf(all.values())));
+    }
+
+    /** Returns the checks of the service after this request, which keeps those that it does not name. */
+    List<CheckDefinition> checksAfter(@Nullable ExternalService earlier) {
+        Map<String, CheckDefinition> all = new LinkedHashMap<>();
+        if (earlier != null) {
+            earlier.definition().checks().forEach(check -> all.put(check.id(), check));
+        }
+        checks.forEach(check -> all.put(check.id(), check));
+        return List.copyOf(all.values());
+    }
+}

@@ -1,0 +1,137 @@
+package dev.rollcall.agent.http.consul;
+
+import dev.rollcall.agent.catalog.Selection;
+import dev.rollcall.registry.agents.Nodes;
+import dev.rollcall.registry.agents.Nodes.Agent;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.table.ServiceView;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.NoSuchElementException;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.Spliterators;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The services and the nodes that one request sees. An instance can name a node that is not among the hosts: that of an earlier
+ * release, or of a user who may not write the record of a node.
+ *
+ * @param hosts by name, in any case
+ * @param servers the instances of the service {@code consul}
+ * @param listedNodes for a page of the store: the nodes of the pages before it; otherwise null
+ */
+record CatalogView(
+        Selection services,
+        SortedMap<String, Nodes.Host> hosts,
+        List<Nodes.Server> servers,
+        String datacenter,
+        Lookup.Version version,
+        boolean incomplete,
+        @Nullable Set<String> listedNodes)
+        implements Lookup.Result {
+
+    /** Returns the view of other services. */
+    CatalogView with(List<ServiceView> some) {
+        return new CatalogView(services.with(some), hosts, servers, datacenter, version, incomplete, null);
+    }
+
+    /** Returns the function from each page of the store to its view, of which the first has the nodes; null if there are no pages. */
+    @Nullable
+    Function<List<ServiceView>, CatalogView> pages() {
+        AtomicBoolean first = new AtomicBoolean(true);
+        Set<String> listed = ConcurrentHashMap.newKeySet();
+        return !services.paged()
+                ? null
+                : page -> first.getAndSet(false)
+                        ? new CatalogView(services.with(page), hosts, servers, datacenter, version, incomplete, listed)
+                        : new CatalogView(
+                                services.with(page),
+                                Collections.emptySortedMap(),
+                                List.of(),
+                                datacenter,
+                                version,
+                                incomplete,
+                                listed);
+    }
+
+    /** Returns all instances. */
+    Stream<ServiceEntry> entries() {
+        return entries(instance -> true);
+    }
+
+    /** Creates each entry when it is needed. {@link Stream#flatMap} would create all entries of a service at once. */
+    Stream<ServiceEntry> entries(Predicate<Instance> wanted) {
+        Iterator<ServiceView> views = services.services().iterator();
+        Iterator<ServiceEntry> entries = new Iterator<>() {
+            private Iterator<ServiceEntry> service = serverEntries()
+                    .filter(entry -> wanted.test(entry.instance()))
+                    .iterator();
+
+            @Override
+            public boolean hasNext() {
+                while (!service.hasNext() && views.hasNext()) {
+                    ServiceView view = views.next();
+                    service = view.instances().stream()
+                            .filter(wanted)
+                            .map(instance -> ServiceEntry.of(instance, datacenter, view.index()))
+                            .iterator();
+                }
+                return service.hasNext();
+            }
+
+            @Override
+            public ServiceEntry next() {
+                if (!hasNext()) {
+                    throw new NoSuchElementException();
+                }
+                return service.next();
+            }
+        };
+        return StreamSupport.stream(Spliterators.spliteratorUnknownSize(entries, 0), false);
+    }
+
+    private Stream<ServiceEntry> serverEntries() {
+        return servers.stream()
+                .filter(server -> hosts.containsKey(server.name()))
+                .map(server -> ServiceEntry.ofServer(
+                        server, Node.of(Objects.requireNonNull(hosts.get(server.name())), datacenter)));
+    }
+
+    /** Returns the nodes by name. */
+    SortedMap<String, Node> nodes() {
+        SortedMap<String, Node> nodes = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        hosts.forEach((name, host) -> nodes.put(name, Node.of(host, datacenter)));
+        addOtherNodes(services.services(), nodes);
+        return nodes;
+    }
+
+    /** Returns the nodes, without those of earlier pages. */
+    Stream<Node> newNodes() {
+        return nodes().values().stream().filter(node -> listedNodes == null || listedNodes.add(node.name()));
+    }
+
+    /** Adds the nodes that only instances name. */
+    void addOtherNodes(List<ServiceView> some, SortedMap<String, Node> nodes) {
+        for (ServiceView view : some) {
+            for (Instance instance : view.instances()) {
+                String name = instance.agent().id();
+                Node known = nodes.get(name);
+                if (known == null
+                        || (known.agent() == Agent.NONE && !instance.details().external())) {
+                    nodes.put(name, Node.of(instance, datacenter, view.index()));
+                }
+            }
+        }
+    }
+}

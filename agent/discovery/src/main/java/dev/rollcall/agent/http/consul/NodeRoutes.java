@@ -1,0 +1,223 @@
+package dev.rollcall.agent.http.consul;
+
+import dev.rollcall.agent.catalog.Catalog;
+import dev.rollcall.agent.http.Bodies;
+import dev.rollcall.agent.http.ListResponses;
+import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.agent.http.consul.common.ConsulResponse;
+import dev.rollcall.agent.http.consul.query.Schema;
+import dev.rollcall.agent.http.consul.query.TableQueries;
+import dev.rollcall.agent.http.consul.query.TableQueries.Elements;
+import dev.rollcall.registry.agents.Nodes;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.table.ServiceView;
+import io.vertx.core.Future;
+import io.vertx.core.json.Json;
+import io.vertx.ext.web.RoutingContext;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The routes of {@code /v1/catalog} and {@code /v1/health} that list nodes, or services and checks by node. */
+final class NodeRoutes {
+    private static final Elements<ServiceEntry> SERVICES = new Elements<>(Schema.SERVICES, ServiceEntry::serviceJson);
+    private static final Elements<Node> NODES = new Elements<>(Schema.NODES, Node::json);
+    private static final Elements<Check> CHECKS = new Elements<>(Schema.CHECKS, Check::json);
+
+    /** Memory of a node with its name and address in a map. */
+    private static final int NODE_BYTES = 200;
+
+    private final Catalog catalog;
+    private final CatalogViews views;
+    private final TableQueries queries;
+
+    NodeRoutes(Catalog catalog, CatalogViews views, TableQueries queries) {
+        this.catalog = catalog;
+        this.views = views;
+        this.queries = queries;
+    }
+
+    void nodes(RoutingContext context) {
+        Predicate<Node> selected = Node.withMeta(context);
+        TableQueries.checkFilter(context, NODES);
+        queries.await(context, views.topic(context), view -> {
+            if (view.services().paged()) {
+                TableQueries.read(
+                        context,
+                        nodes(context, view),
+                        nodes -> queries.select(
+                                context,
+                                NODES,
+                                () -> nodes.stream().filter(selected),
+                                found -> queries.send(
+                                        context,
+                                        TableQueries.format(context, NODES).parts(found.iterator()))));
+            } else {
+                queries.list(
+                        context,
+                        view,
+                        NODES,
+                        () -> view.nodes().values().stream().filter(selected));
+            }
+        });
+    }
+
+    /** Returns all nodes; none before the first list of services. */
+    Future<Collection<Node>> allNodes(RoutingContext context) {
+        return views.read(context)
+                .transform(
+                        view -> view.succeeded() ? nodes(context, view.result()) : Future.succeededFuture(List.of()));
+    }
+
+    private Future<Collection<Node>> nodes(RoutingContext context, CatalogView view) {
+        SortedMap<String, Node> nodes = view.nodes();
+        if (!view.services().paged()) {
+            return Future.succeededFuture(nodes.values());
+        }
+        return catalog.scans()
+                .forEach(context, page -> {
+                    view.addOtherNodes(page, nodes);
+                    catalog.scans().requireRoom((long) nodes.size() * NODE_BYTES);
+                })
+                .map(read -> nodes.values());
+    }
+
+    void node(RoutingContext context) {
+        servicesOfNode(
+                context,
+                "null",
+                "{",
+                entry -> Json.encode(entry.id()) + ":" + entry.serviceJson().encode(),
+                "}");
+    }
+
+    void nodeServices(RoutingContext context) {
+        servicesOfNode(
+                context,
+                "{\"Node\":null,\"Services\":[]}",
+                "[",
+                entry -> entry.serviceJson().encode(),
+                "]");
+    }
+
+    /**
+     * Sends a node and its services, which are enclosed in {@code open} and {@code close}.
+     *
+     * @param unknown response for an unknown node
+     */
+    private void servicesOfNode(
+            RoutingContext context, String unknown, String open, Function<ServiceEntry, String> encode, String close) {
+        String space = context.request().params().contains("pretty") ? "\n  " : "";
+        withNode(context, SERVICES, (node, view) -> {
+            if (node == null) {
+                ConsulResponse.jsonHead(context).end(Bodies.of(context, unknown));
+                return;
+            }
+            String head = "{\"Node\":" + node.json().encode() + ",\"Services\":" + open;
+            ListResponses.Format<ServiceEntry> format =
+                    new ListResponses.Format<>(head, entry -> space + encode.apply(entry), close + "}");
+            queries.select(
+                    context,
+                    SERVICES,
+                    () -> view.entries(isOn(node)),
+                    entries -> queries.send(context, format.parts(entries.iterator())));
+        });
+    }
+
+    void checksOfNode(RoutingContext context) {
+        withNode(
+                context,
+                CHECKS,
+                (node, view) -> queries.select(
+                        context,
+                        CHECKS,
+                        () -> node == null
+                                ? Stream.empty()
+                                : Stream.concat(
+                                        node.checks().stream(),
+                                        view.entries(isOn(node)).flatMap(entry -> entry.checks().stream())),
+                        checks -> queries.send(
+                                context, TableQueries.format(context, CHECKS).parts(checks.iterator()))));
+    }
+
+    private static Predicate<Instance> isOn(Node node) {
+        return instance -> instance.agent().id().equalsIgnoreCase(node.name());
+    }
+
+    /** Passes on the node with the name or the id in the path, or null, and a view in memory that has all its instances. */
+    private void withNode(
+            RoutingContext context, Elements<?> elements, BiConsumer<@Nullable Node, CatalogView> respond) {
+        String nameOrId = context.pathParam("name");
+        TableQueries.checkFilter(context, elements);
+        queries.await(context, views.topic(context), view -> {
+            Nodes.Host host = view.hosts().get(nameOrId);
+            Node listed = host != null
+                    ? Node.of(host, view.datacenter())
+                    : view.hosts().values().stream()
+                            .map(other -> Node.of(other, view.datacenter()))
+                            .filter(node -> node.isNamed(nameOrId))
+                            .findFirst()
+                            .orElse(null);
+            Predicate<Instance> wanted = listed != null || nameOrId.length() != Node.ID_LENGTH
+                    ? instance -> instance.agent().id().equalsIgnoreCase(listed != null ? listed.name() : nameOrId)
+                    : instance -> Node.of(instance, view.datacenter(), 0).isNamed(nameOrId);
+            TableQueries.read(
+                    context,
+                    inMemory(context, view, wanted),
+                    some -> respond.accept(
+                            listed != null
+                                    ? listed
+                                    : some.entries(wanted)
+                                            .map(ServiceEntry::node)
+                                            .findFirst()
+                                            .orElse(null),
+                            some));
+        });
+    }
+
+    private Future<CatalogView> inMemory(RoutingContext context, CatalogView view, Predicate<Instance> wanted) {
+        if (!view.services().paged()) {
+            return Future.succeededFuture(view);
+        }
+        List<ServiceView> found = new ArrayList<>();
+        AtomicLong bytes = new AtomicLong();
+        return catalog.scans()
+                .forEach(
+                        context,
+                        page -> page.stream()
+                                .flatMap(service -> service.instances().stream())
+                                .filter(wanted)
+                                .forEach(instance -> {
+                                    catalog.scans().requireRoom(bytes.addAndGet(instance.heapBytes()));
+                                    found.add(ServiceView.of(
+                                            instance.service(), view.services().index(), List.of(instance)));
+                                }))
+                .map(read -> view.with(found));
+    }
+
+    void checksInState(RoutingContext context) {
+        String state = context.pathParam("state");
+        if (!List.of("any", Check.PASSING, Check.WARNING, Check.CRITICAL).contains(state)) {
+            throw new RejectedException(400, "Invalid check state: use any, passing, warning or critical");
+        }
+        Predicate<Node> selected = Node.withMeta(context);
+        queries.listAll(
+                context,
+                views.topic(context),
+                CHECKS,
+                view -> Stream.concat(
+                                view.newNodes().filter(selected).flatMap(node -> node.checks().stream()),
+                                view.entries()
+                                        .filter(entry -> selected.test(entry.node()))
+                                        .flatMap(entry -> entry.checks().stream()))
+                        .filter(check -> state.equals("any") || check.status().equals(state)),
+                CatalogView::pages);
+    }
+}

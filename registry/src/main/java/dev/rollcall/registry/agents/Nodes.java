@@ -1,0 +1,50 @@
+package dev.rollcall.registry.agents;
+
+import dev.rollcall.registry.dns.DerivedLabel;
+import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.NodeState;
+import java.util.List;
+import java.util.SortedMap;
+import org.apiguardian.api.API;
+
+/**
+ * The hosts of a cluster at one point in time.
+ *
+ * @param byName in any case
+ * @param servers the agents that hold the store
+ * @param revision of the last change in the store. Members and this agent can change without one
+ * @param changes increases with each change
+ * @param incomplete whether hosts are missing, because the list has reached its limit in bytes
+ */
+@API(status = API.Status.INTERNAL)
+public record Nodes(
+        SortedMap<String, Nodes.Host> byName,
+        List<Nodes.Server> servers,
+        long revision,
+        long changes,
+        boolean incomplete) {
+
+    /** The service that lists the servers in Consul's API and in DNS. */
+    public static final String SERVICE = "consul";
+
+    /** Whether a host has an agent. */
+    public enum Agent {
+        ALIVE,
+        VANISHED,
+        NONE
+    }
+
+    /** @param revision of its last change; 0 if it has no record */
+    public record Host(String name, String address, Agent agent, NodeState state, long revision) {}
+
+    /** A member, with the address and the port of its first peer URL. */
+    public record Server(String name, String address, int port, boolean responds) {
+        /** Returns its instance of {@link #SERVICE}, which has no record. */
+        public Instance instance() {
+            return Instance.builder(SERVICE, DerivedLabel.of(name), new AgentIdentity(name, 0))
+                    .address(address, port)
+                    .build();
+        }
+    }
+}

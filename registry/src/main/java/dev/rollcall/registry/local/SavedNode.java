@@ -1,0 +1,41 @@
+package dev.rollcall.registry.local;
+
+import dev.rollcall.registry.check.ReportedStatus;
+import dev.rollcall.registry.model.CheckDefinition;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of {@link LocalNode} that outlasts a restart of the agent.
+ *
+ * @param checks those that were registered at runtime
+ * @param reported state of the TTL checks, by check id
+ */
+record SavedNode(List<CheckDefinition> checks, Map<String, ReportedStatus> reported) {
+    static final SavedNode NONE = new SavedNode(List.of(), Map.of());
+
+    JsonObject encode() {
+        return new SavedInstance("", false, reported)
+                .encode()
+                .put(
+                        "definitions",
+                        new JsonArray(
+                                checks.stream().map(DefinitionJson::encode).toList()));
+    }
+
+    /** @throws RuntimeException if a field is missing or invalid */
+    static SavedNode decode(@Nullable JsonObject json) {
+        if (json == null) {
+            return NONE;
+        }
+        List<CheckDefinition> checks = DefinitionJson.objects(json, "definitions")
+                .map(DefinitionJson::decodeCheck)
+                .toList();
+        return new SavedNode(
+                new NodeSettings("", Map.of(), checks).checks(),
+                SavedInstance.decode(json).checks());
+    }
+}

@@ -1,0 +1,157 @@
+package dev.rollcall.registry.model;
+
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import org.apiguardian.api.API;
+
+/**
+ * The metadata and the checks of a host, which Consul calls a node. The record of each instance on it has a copy, so that the
+ * list of one service is complete without the list of all nodes.
+ *
+ * @param id a UUID; empty to derive it from the name
+ * @param taggedAddresses empty to derive them from the address
+ */
+@API(status = API.Status.INTERNAL)
+public record NodeState(
+        String id, Map<String, String> meta, Map<String, String> taggedAddresses, List<NodeState.Check> checks) {
+    public static final NodeState NONE = new NodeState("", Map.of(), Map.of(), List.of());
+
+    /** Id of the check that stands for the maintenance mode. */
+    public static final String MAINTENANCE = "_node_maintenance";
+
+    /** Id of the check that shows whether an agent runs. It is never stored. */
+    public static final String AGENT_CHECK = "serfHealth";
+
+    /** Maximum number of checks, without {@link #MAINTENANCE}. */
+    public static final int MAX_CHECKS = 32;
+
+    private static final int MAX_PAIRS = 64;
+    private static final int MAX_PAIR_BYTES = 16 << 10;
+    private static final int MAX_ID_BYTES = 256;
+    private static final int MAX_TEXT_BYTES = 1 << 10;
+
+    /** A check of a node. Longer texts are truncated. */
+    public record Check(String id, String name, String type, Status status, String notes, String output) {
+        public Check {
+            if (id.isEmpty() || JsonSize.of(id) > MAX_ID_BYTES || id.equals(AGENT_CHECK)) {
+                throw new InvalidServiceException(
+                        "the id of a check of a node has 1 to " + MAX_ID_BYTES + " bytes, and is not " + AGENT_CHECK);
+            }
+            name = truncated(name, MAX_ID_BYTES);
+            type = truncated(type, MAX_ID_BYTES / 8);
+            notes = truncated(notes, MAX_TEXT_BYTES);
+            output = truncated(output, MAX_TEXT_BYTES);
+        }
+
+        public boolean isMaintenance() {
+            return id.equals(MAINTENANCE);
+        }
+    }
+
+    /** @throws InvalidServiceException if a limit is exceeded */
+    public NodeState {
+        id = id.toLowerCase(Locale.ROOT);
+        if (!id.isEmpty() && !id.matches("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")) {
+            throw new InvalidServiceException("Bad node ID: use a UUID, or leave it out");
+        }
+        meta = pairs("Node metadata", meta);
+        taggedAddresses = pairs("Tagged addresses", taggedAddresses);
+        if (checks.stream().filter(check -> !check.isMaintenance()).count() > MAX_CHECKS
+                || checks.stream().map(Check::id).distinct().count() < checks.size()) {
+            throw new InvalidServiceException("a node has at most " + MAX_CHECKS + " checks, each with its own id");
+        }
+        checks = List.copyOf(checks);
+    }
+
+    private static Map<String, String> pairs(String what, Map<String, String> pairs) {
+        if (pairs.isEmpty()) {
+            return Map.of();
+        }
+        if (pairs.size() > MAX_PAIRS) {
+            throw new InvalidServiceException(what + " cannot contain more than " + MAX_PAIRS + " key/value pairs");
+        }
+        long bytes = pairs.entrySet().stream()
+                .mapToLong(pair -> JsonSize.of(pair.getKey()) + JsonSize.of(pair.getValue()))
+                .sum();
+        if (bytes > MAX_PAIR_BYTES || pairs.containsKey("")) {
+            throw new InvalidServiceException(
+                    what + " cannot contain an empty key, or more than " + MAX_PAIR_BYTES + " bytes");
+        }
+        return Collections.unmodifiableMap(new TreeMap<>(pairs));
+    }
+
+    private static String truncated(String text, int maxBytes) {
+        String kept = text;
+        while (JsonSize.of(kept) > maxBytes) {
+            int length = Math.min(maxBytes, kept.length() * 3 / 4);
+            kept = kept.substring(0, Character.isHighSurrogate(kept.charAt(length - 1)) ? length - 1 : length);
+        }
+        return kept;
+    }
+
+    public NodeState withChecks(List<Check> others) {
+        return new NodeState(id, meta, taggedAddresses, others);
+    }
+
+    /** Returns the statuses that the instances on this node share. The maintenance mode drains them instead. */
+    public List<Status> statuses() {
+        return checks.stream()
+                .filter(check -> !check.isMaintenance())
+                .map(Check::status)
+                .toList();
+    }
+
+    /** Returns why an instance has a status, if a check of this node is the cause; otherwise an empty text. */
+    public String reason(Status status) {
+        return checks.stream()
+                .filter(check -> status != Status.PASSING && check.status() == status && !check.isMaintenance())
+                .map(check -> "the check " + check.id() + " of its node is " + status.text())
+                .findFirst()
+                .orElse("");
+    }
+
+    /** Returns a JSON object; an empty text for {@link #NONE}. */
+    public String encode() {
+        if (equals(NONE)) {
+            return "";
+        }
+        JsonArray encoded = new JsonArray();
+        checks.forEach(check -> encoded.add(new JsonObject()
+                .put("id", check.id())
+                .put("name", check.name())
+                .put("type", check.type())
+                .put("status", check.status().text())
+                .put("notes", check.notes())
+                .put("output", check.output())));
+        return new JsonObject()
+                .put("id", id)
+                .put("meta", InstanceRecord.json(meta))
+                .put("taggedAddresses", InstanceRecord.json(taggedAddresses))
+                .put("checks", encoded)
+                .encode();
+    }
+
+    /**
+     * Reads the result of {@link #encode}.
+     *
+     * @throws InvalidServiceException if the text is not valid
+     */
+    public static NodeState decode(String text) {
+        try {
+            return text.isEmpty() ? NONE : decode(new JsonObject(text));
+        } catch (DecodeException malformed) {
+            throw new InvalidServiceException("node has to be an object");
+        }
+    }
+
+    /** @throws InvalidServiceException if a field is not valid */
+    public static NodeState decode(JsonObject json) {
+        return json.isEmpty() ? NONE : RecordDecoder.node(json);
+    }
+}
