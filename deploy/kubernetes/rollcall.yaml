@@ -100,10 +100,12 @@ spec:
       enableServiceLinks: false
       terminationGracePeriodSeconds: 60
       securityContext: { fsGroup: 65532, fsGroupChangePolicy: OnRootMismatch }
+      # A node whose taint keeps voters away must not count as an empty place for one.
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: rollcall
@@ -111,6 +113,7 @@ spec:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
+          nodeTaintsPolicy: Honor
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: rollcall

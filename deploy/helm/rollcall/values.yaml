@@ -1,5 +1,9 @@
 # Number of voters, 3 or 5. Do not change it after the first start: docs/membership.md describes how to add a member.
+# With 0, a chart that depends on this one gets only the template of the agent.
 voters: 3
+
+# Name of the StatefulSet and the Service; default: that of the release. Do not change it after the first start either.
+fullnameOverride: ""
 
 image: rollcall:0.2.0
 imagePullPolicy: IfNotPresent
@@ -12,7 +16,7 @@ environment: {} # ROLLCALL_AUTO_COMPACTION_RETENTION: 8h
 certificates: ""
 
 auth:
-  # Enables authentication. Each user has a Secret RELEASE-user-NAME with the key "password".
+  # Enables authentication. Each user has a Secret such as rollcall-user-root with the key "password".
   enabled: false
   # Services, or prefixes such as "team-a-*", whose agents get a user that can change no other.
   services: []
@@ -26,6 +30,19 @@ storage:
 resources:
   requests: { cpu: 100m, memory: 256Mi }
   limits: { memory: 256Mi }
+
+# Fields of the voters' pods. The first three also apply to the Job that creates users.
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+affinity: {}
+podLabels: {}
+podAnnotations: {}
+extraVolumes: []
+extraVolumeMounts: []
+
+# Annotations of the Service for clients.
+serviceAnnotations: {}
 
 # Accept connections to the peer port from voters only.
 networkPolicy: true

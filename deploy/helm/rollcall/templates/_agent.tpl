@@ -6,6 +6,7 @@ An agent beside a service, as a native sidecar. Charts that depend on this one c
 
 With "certificates" true, the pod needs a volume "rollcall-certificates" with the files ca.crt, agent.crt and agent.key.
 With a "user", it needs a volume "rollcall-password" with the file "password".
+"environment" is a dictionary of more variables, and "volumeMounts" a list of more mounts.
 */}}
 {{- define "rollcall.agent" -}}
 - name: rollcall
@@ -25,6 +26,9 @@ With a "user", it needs a volume "rollcall-password" with the file "password".
     - { name: ROLLCALL_AGENT_USER, value: {{ .user | quote }} }
     - { name: ROLLCALL_AGENT_PASSWORD_FILE, value: /password/password }
     {{- end }}
+    {{- range $name, $value := .environment }}
+    - { name: {{ $name }}, value: {{ $value | quote }} }
+    {{- end }}
   ports:
     - { name: metrics, containerPort: 2381 }
   # The service starts when the agent runs, even if the voters are not available.
@@ -38,13 +42,16 @@ With a "user", it needs a volume "rollcall-password" with the file "password".
     limits: { memory: 256Mi } # the preStop hook needs about 90 MiB
   securityContext:
     {{- include "rollcall.securityContext" . | nindent 4 }}
-  {{- if or .certificates .user }}
+  {{- if or .certificates .user .volumeMounts }}
   volumeMounts:
     {{- if .certificates }}
     - { name: rollcall-certificates, mountPath: /certificates, readOnly: true }
     {{- end }}
     {{- if .user }}
     - { name: rollcall-password, mountPath: /password, readOnly: true }
+    {{- end }}
+    {{- with .volumeMounts }}
+    {{- toYaml . | nindent 4 }}
     {{- end }}
   {{- end }}
 {{- end }}

@@ -1,17 +1,29 @@
+{{/* The name of the StatefulSet and the Service, and the prefix of all other names. */}}
+{{- define "rollcall.name" }}{{ .Values.fullnameOverride | default .Release.Name }}{{ end }}
+
 {{- define "rollcall.labels" -}}
 app.kubernetes.io/name: rollcall
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/instance: {{ include "rollcall.name" . }}
 {{- end }}
 
 {{/* The value of --initial-cluster. Pods have stable names in the headless Service. */}}
 {{- define "rollcall.initialCluster" -}}
 {{- range $i := until (int .Values.voters) -}}
 {{- if $i }},{{ end -}}
-{{ $.Release.Name }}-{{ $i }}={{ include "rollcall.scheme" $ }}://{{ $.Release.Name }}-{{ $i }}.{{ $.Release.Name }}-peers.$(NAMESPACE).svc:2380
+{{ include "rollcall.name" $ }}-{{ $i }}={{ include "rollcall.scheme" $ }}://{{ include "rollcall.name" $ }}-{{ $i }}.{{ include "rollcall.name" $ }}-peers.$(NAMESPACE).svc:2380
 {{- end -}}
 {{- end }}
 
 {{- define "rollcall.scheme" }}{{ ternary "https" "http" (ne .Values.certificates "") }}{{ end }}
+
+{{/* The nodes on which the voters and the Job may run, each field on a new line. */}}
+{{- define "rollcall.placement" -}}
+{{- range $field := list "nodeSelector" "tolerations" "priorityClassName" }}
+{{- with get $.Values $field }}
+{{- toYaml (dict $field .) | nindent 6 }}
+{{- end }}
+{{- end }}
+{{- end }}
 
 {{- define "rollcall.agentCertificates" -}}
 items: # the other keys belong on voters
@@ -28,7 +40,7 @@ items: # the other keys belong on voters
   imagePullPolicy: {{ $root.Values.imagePullPolicy }}
   command: [/opt/rollcall/bin/rollcall, auth, {{ index . 2 }}, --directory=/passwords]
   env:
-    - { name: ROLLCALL_ENDPOINTS, value: "{{ include "rollcall.scheme" $root }}://{{ $root.Release.Name }}:2379" }
+    - { name: ROLLCALL_ENDPOINTS, value: "{{ include "rollcall.scheme" $root }}://{{ include "rollcall.name" $root }}:2379" }
     {{- if $root.Values.certificates }}
     - { name: ROLLCALL_CACERT, value: /certificates/ca.crt }
     - { name: ROLLCALL_CERT, value: /certificates/agent.crt }

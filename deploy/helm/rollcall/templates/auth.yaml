@@ -1,4 +1,5 @@
 {{- if (.Values.auth).enabled }}
+{{- if not .Values.voters }}{{ fail "auth.enabled needs voters: set it in the release that has them" }}{{ end }}
 {{- $users := list "root" "rollcall-voter" }}
 {{- range .Values.auth.services }}
 {{- $users = append $users (regexReplaceAll "-*\\*$" . "") }}
@@ -6,7 +7,7 @@
 {{- $users = uniq $users }}
 {{- if .Values.auth.createSecrets }}
 {{- range $user := $users }}
-{{- $name := printf "%s-user-%s" $.Release.Name $user }}
+{{- $name := printf "%s-user-%s" (include "rollcall.name" $) $user }}
 {{- $existing := lookup "v1" "Secret" $.Release.Namespace $name }}
 ---
 apiVersion: v1
@@ -26,7 +27,7 @@ data:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ .Release.Name }}-auth
+  name: {{ include "rollcall.name" . }}-auth
   annotations:
     helm.sh/hook: post-install,post-upgrade
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -38,6 +39,7 @@ spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext: { fsGroup: 65532 }
+      {{- include "rollcall.placement" . }}
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets:
         {{- range . }}
@@ -58,7 +60,7 @@ spec:
             defaultMode: 0440
             sources:
               {{- range $users }}
-              - secret: { name: {{ $.Release.Name }}-user-{{ . }}, items: [{ key: password, path: {{ . }}.password }] }
+              - secret: { name: {{ include "rollcall.name" $ }}-user-{{ . }}, items: [{ key: password, path: {{ . }}.password }] }
               {{- end }}
         {{- if .Values.certificates }}
         - name: certificates

@@ -15,7 +15,7 @@ spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       initContainers:
-        {{- $agent := dict "image" .Values.image "join" (printf "%s:2379" .Release.Name) "service" "web" "port" 8080 }}
+        {{- $agent := dict "image" .Values.image "join" (printf "%s:2379" (include "rollcall.name" .)) "service" "web" "port" 8080 }}
         {{- if (.Values.auth).enabled }}
         {{- if not (has "web" .Values.auth.services) }}{{ fail "the example needs its user: add web to auth.services" }}{{ end }}
         {{- $_ := set $agent "user" "web" }}
@@ -50,6 +50,6 @@ spec:
             {{- include "rollcall.agentCertificates" . | nindent 12 }}
         {{- end }}
         {{- if (.Values.auth).enabled }}
-        - { name: rollcall-password, secret: { secretName: {{ .Release.Name }}-user-web } }
+        - { name: rollcall-password, secret: { secretName: {{ include "rollcall.name" . }}-user-web } }
         {{- end }}
 {{- end }}

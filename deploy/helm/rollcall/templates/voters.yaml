@@ -1,12 +1,13 @@
+{{- if .Values.voters }}
 {{- $auth := .Values.auth | default dict -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "rollcall.name" . }}
   labels:
     {{- include "rollcall.labels" . | nindent 4 }}
 spec:
-  serviceName: {{ .Release.Name }}-peers
+  serviceName: {{ include "rollcall.name" . }}-peers
   replicas: {{ .Values.voters }}
   # A voter is ready when it has a leader, so the first ones must start together.
   podManagementPolicy: Parallel
@@ -17,6 +18,13 @@ spec:
     metadata:
       labels:
         {{- include "rollcall.labels" . | nindent 8 }}
+        {{- with .Values.podLabels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      {{- with .Values.podAnnotations }}
+      annotations:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -28,16 +36,24 @@ spec:
         - name: {{ . }}
         {{- end }}
       {{- end }}
+      {{- include "rollcall.placement" . }}
+      {{- with .Values.affinity }}
+      affinity:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      # A node whose taint keeps voters away must not count as an empty place for one.
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
           labelSelector:
             matchLabels:
               {{- include "rollcall.labels" . | nindent 14 }}
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
+          nodeTaintsPolicy: Honor
           labelSelector:
             matchLabels:
               {{- include "rollcall.labels" . | nindent 14 }}
@@ -53,7 +69,7 @@ spec:
             # A voter whose volume was lost rejoins by itself.
             - { name: ROLLCALL_VOTERS, value: "{{ .Values.voters }}" }
             - name: ROLLCALL_ADVERTISE_CLIENT_URLS
-              value: {{ include "rollcall.scheme" . }}://$(ROLLCALL_NAME).{{ .Release.Name }}-peers.$(NAMESPACE).svc:2379
+              value: {{ include "rollcall.scheme" . }}://$(ROLLCALL_NAME).{{ include "rollcall.name" . }}-peers.$(NAMESPACE).svc:2379
             - { name: ROLLCALL_LISTEN_PEER_URLS, value: "{{ include "rollcall.scheme" . }}://0.0.0.0:2380" }
             - { name: ROLLCALL_LISTEN_CLIENT_URLS, value: "{{ include "rollcall.scheme" . }}://0.0.0.0:2379" }
             - { name: ROLLCALL_LISTEN_METRICS_URLS, value: "http://0.0.0.0:2381" }
@@ -88,13 +104,19 @@ spec:
             {{- if $auth.enabled }}
             - { name: password, mountPath: /password, readOnly: true }
             {{- end }}
-      {{- if or .Values.certificates $auth.enabled }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+      {{- if or .Values.certificates $auth.enabled .Values.extraVolumes }}
       volumes:
         {{- if .Values.certificates }}
         - { name: certificates, secret: { secretName: {{ .Values.certificates }}, defaultMode: 0440 } }
         {{- end }}
         {{- if $auth.enabled }}
-        - { name: password, secret: { secretName: {{ .Release.Name }}-user-rollcall-voter, defaultMode: 0440 } }
+        - { name: password, secret: { secretName: {{ include "rollcall.name" . }}-user-rollcall-voter, defaultMode: 0440 } }
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
       {{- end }}
   volumeClaimTemplates:
@@ -110,7 +132,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}-peers
+  name: {{ include "rollcall.name" . }}-peers
   labels:
     {{- include "rollcall.labels" . | nindent 4 }}
 spec:
@@ -127,9 +149,13 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "rollcall.name" . }}
   labels:
     {{- include "rollcall.labels" . | nindent 4 }}
+  {{- with .Values.serviceAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
   selector:
     {{- include "rollcall.labels" . | nindent 4 }}
@@ -139,7 +165,7 @@ spec:
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "rollcall.name" . }}
   labels:
     {{- include "rollcall.labels" . | nindent 4 }}
 spec:
@@ -152,7 +178,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "rollcall.name" . }}
   labels:
     {{- include "rollcall.labels" . | nindent 4 }}
 spec:
@@ -167,4 +193,5 @@ spec:
         - podSelector:
             matchLabels:
               {{- include "rollcall.labels" . | nindent 14 }}
+{{- end }}
 {{- end }}

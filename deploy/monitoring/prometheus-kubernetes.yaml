@@ -1,4 +1,4 @@
-# Scrape jobs for a Prometheus in the Kubernetes cluster. monitoring/alerts.yaml expects them.
+# Scrape jobs for a Prometheus in the Kubernetes cluster. alerts.yaml expects them.
 scrape_configs:
   - job_name: rollcall
     dns_sd_configs:
