@@ -2,6 +2,7 @@ package dev.rollcall.storage.apply;
 
 import com.google.protobuf.MessageLite;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.mvcc.DeferredResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param response API response without header
  * @param error API error
  * @param responseBytes bytes reserved from the {@link ResponseBudget}
+ * @param deferred the response, if the only error is that the budget had no memory for it
  */
 public record CommandResult(
         CommandKind kind,
@@ -26,4 +28,5 @@ public record CommandResult(
         long revision,
         @Nullable MessageLite response,
         @Nullable EtcdException error,
-        long responseBytes) {}
+        long responseBytes,
+        @Nullable DeferredResponse deferred) {}

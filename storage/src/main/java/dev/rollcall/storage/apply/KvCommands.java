@@ -52,6 +52,7 @@ final class KvCommands {
     }
 
     PutResponse.Builder put(PutRequest request, ResponseReservation budget) {
+        budget.change(writer, request.getPrevKv(), request.getKey(), ByteString.EMPTY);
         byte[] key = request.getKey().toByteArray();
         ByteString value = request.getValue();
         long lease = request.getLease();
@@ -86,6 +87,7 @@ final class KvCommands {
 
     DeleteRangeResponse.Builder delete(DeleteRangeRequest request, ResponseReservation budget) {
         writer.operations().delete();
+        budget.change(writer, request.getPrevKv(), request.getKey(), request.getRangeEnd());
         DeleteRangeResponse.Builder response = DeleteRangeResponse.newBuilder();
         List<byte[]> keys = writer.keys(range(request), maxChanges);
         for (byte[] key : keys) {

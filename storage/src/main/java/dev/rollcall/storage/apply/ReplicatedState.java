@@ -31,6 +31,7 @@ import dev.rollcall.storage.lease.Lessor;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.member.MemberTable;
 import dev.rollcall.storage.mvcc.Compactor;
+import dev.rollcall.storage.mvcc.DeferredResponse;
 import dev.rollcall.storage.mvcc.KvStore;
 import dev.rollcall.storage.mvcc.KvWriter;
 import dev.rollcall.storage.mvcc.ValueLoader;
@@ -159,12 +160,14 @@ public final class ReplicatedState {
     private CommandResult apply(Entry entry, Command command, @Nullable Membership next, ResponseReservation budget) {
         MessageLite response = null;
         EtcdException error = null;
+        DeferredResponse deferred = null;
         try {
             response = next == null
                     ? execute(entry, command, budget)
                     : memberCommands.change(command.kind(), command.body(), next);
             writer.finishRevision();
             if (budget.exhausted()) {
+                deferred = budget.defer(writer.revision(), response);
                 response = null;
                 error = ResponseReservation.exhaustedError();
             }
@@ -186,7 +189,8 @@ public final class ReplicatedState {
                 kv.revision(),
                 response,
                 error,
-                budget.reservedBytes());
+                budget.reservedBytes(),
+                deferred);
     }
 
     private MessageLite execute(Entry entry, Command command, ResponseReservation budget)

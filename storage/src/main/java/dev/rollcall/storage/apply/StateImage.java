@@ -21,6 +21,6 @@ public interface StateImage {
 
     List<AuthRow> auth();
 
-    /** Passes every row in the order of row ids, without its value. Values are loaded on demand. */
+    /** Passes every row in the order of row ids. The state keeps only the size of a value, and loads it on demand. */
     void forEachRow(Consumer<KvRow> consumer);
 }

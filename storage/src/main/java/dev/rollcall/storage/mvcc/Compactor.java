@@ -9,12 +9,14 @@ import dev.rollcall.storage.api.EtcdError;
  * <p>For each key the last revision at or below the compact revision is kept, unless it is an older tombstone. A
  * tombstone <em>at</em> the compact revision is kept until the next compaction, because a watcher may still start
  * there. A sweep always finishes for the revision it began with; later compactions are swept afterwards in order, so
- * frequent compactions cannot starve it. After a restart an unfinished sweep begins again.
+ * frequent compactions cannot starve it. After a restart an unfinished sweep begins again. A sweep does not
+ * begin while {@link ReadPins} has an older revision.
  */
 public final class Compactor {
     private final KvStore store;
     private final RowChangeListener changes;
     private long target;
+    private boolean sweeping;
     private long nextRow;
 
     public Compactor(KvStore store, RowChangeListener changes) {
@@ -41,9 +43,15 @@ public final class Compactor {
         store.compact(revision);
     }
 
-    /** Whether superseded revisions remain to be deleted. */
+    /** Whether superseded revisions remain to be deleted, and no reader needs them. */
     public boolean pending() {
-        return store.current().compactFinished() < store.current().compactRevision();
+        if (store.current().compactFinished() >= store.current().compactRevision()) {
+            return false;
+        }
+        if (target == 0) {
+            target = store.nextSweep(); // it stays, so that only readers that began earlier can delay it
+        }
+        return sweeping || !store.current().pins.holdsBack(target);
     }
 
     /**
@@ -54,8 +62,9 @@ public final class Compactor {
         if (!pending()) {
             return;
         }
-        if (target == 0) {
-            target = store.beginSweep();
+        if (!sweeping) {
+            sweeping = true;
+            store.beginSweep(target);
             nextRow = 0;
         }
         long end = RevisionLog.firstRow(target + 1);
@@ -64,13 +73,14 @@ public final class Compactor {
         }
         if (nextRow >= end) {
             store.current().setCompactFinished(target);
-            target = 0;
+            restart();
         }
     }
 
     /** Aborts the current sweep. Called when the content of the store is replaced. */
     public void restart() {
         target = 0;
+        sweeping = false;
     }
 
     private boolean keep(Revision revision) {

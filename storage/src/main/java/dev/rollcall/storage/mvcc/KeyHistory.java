@@ -40,7 +40,7 @@ final class KeyHistory {
             if (before.rowId >= revision.rowId) {
                 throw new IllegalStateException("revision " + revision.rowId + " follows " + before.rowId);
             }
-            before.superseded = true;
+            before.setSuperseded();
         }
         Slots current = slots;
         int end = current.end;
@@ -84,19 +84,25 @@ final class KeyHistory {
     /** The revision of this key at a store revision, possibly a tombstone; null if the key did not exist yet. */
     @Nullable
     Revision at(long revision) {
+        return before(RevisionLog.firstRow(revision + 1));
+    }
+
+    /** The last revision of this key below a row, which may be in the middle of a transaction; null if there is none. */
+    @Nullable
+    Revision before(long endRow) {
         Slots current = slots;
         int high = current.end;
         int low = current.start;
         if (low >= high) {
             return null;
         }
-        if (current.items[high - 1].main() <= revision) {
+        if (current.items[high - 1].rowId < endRow) {
             return current.items[high - 1];
         }
         int first = low;
         while (low < high) {
             int middle = (low + high) >>> 1;
-            if (current.items[middle].main() <= revision) {
+            if (current.items[middle].rowId < endRow) {
                 low = middle + 1;
             } else {
                 high = middle;

@@ -1,5 +1,6 @@
 package dev.rollcall.storage.mvcc;
 
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.KeyValue;
@@ -20,6 +21,26 @@ final class KeyValues {
         return value == null
                 ? kv.build()
                 : kv.setValue(UnsafeByteOperations.unsafeWrap(value)).build();
+    }
+
+    /** Size of the message of {@link #of} as a field of a response, without reading the value. */
+    static int fieldBytes(Revision revision, boolean keysOnly) {
+        int bytes = bytesField(revision.owner.key.length)
+                + numberField(revision.createRevision)
+                + numberField(revision.main())
+                + numberField(revision.version)
+                + numberField(revision.lease)
+                + bytesField(keysOnly ? 0 : revision.valueBytes());
+        return bytesField(bytes);
+    }
+
+    /** All tags have one byte, and empty fields are left out. */
+    private static int bytesField(int length) {
+        return numberField(length) + length;
+    }
+
+    private static int numberField(long number) {
+        return number == 0 ? 0 : 1 + CodedOutputStream.computeInt64SizeNoTag(number);
     }
 
     /** The watch event. A delete event has only the key and its revision. */

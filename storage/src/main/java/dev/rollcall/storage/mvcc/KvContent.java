@@ -17,6 +17,7 @@ final class KvContent {
     final KeyIndex index = new KeyIndex();
     final RevisionLog log = new RevisionLog();
     final ValueCache values;
+    final ReadPins pins = new ReadPins();
     private final AtomicLong indexBytes = new AtomicLong();
     private final AtomicLong liveKeys = new AtomicLong();
     private volatile long revision = 1;

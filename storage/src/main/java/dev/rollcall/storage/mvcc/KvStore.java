@@ -8,6 +8,7 @@ import dev.rollcall.storage.api.ResponseHeader;
 import dev.rollcall.storage.api.ResponseOp;
 import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.api.TxnResponse;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -159,6 +160,55 @@ public final class KvStore {
         return response == null ? null : countOperations(response);
     }
 
+    /**
+     * Describes the response to a range, without reading it.
+     *
+     * @throws dev.rollcall.storage.api.EtcdException if the requested revision is compacted or in the future
+     */
+    public DeferredResponse defer(RangeRequest request) {
+        operations.range();
+        return requirePresent(readPinned(
+                request.getRevision(),
+                (content, pinned, newest) -> new DeferredResponse(
+                        newest, RangeResponse.getDefaultInstance(), List.of(deferAt(0, request, newest)))));
+    }
+
+    /** As above, for a transaction that has only range operations. Blocks on disk reads for its guards. */
+    public DeferredResponse defer(TxnRequest request) {
+        return requirePresent(readPinned(0, (content, pinned, newest) -> {
+            boolean succeeded = holds(content, request.getCompareList(), newest);
+            TxnResponse.Builder outline = TxnResponse.newBuilder().setSucceeded(succeeded);
+            List<DeferredResponse.Range> ranges = new ArrayList<>();
+            for (RequestOp op : succeeded ? request.getSuccessList() : request.getFailureList()) {
+                content.checkReadableInTxn(op.getRequestRange().getRevision(), newest);
+                ranges.add(deferAt(ranges.size(), op.getRequestRange(), newest));
+                outline.addResponsesBuilder()
+                        .getResponseRangeBuilder()
+                        .getHeaderBuilder()
+                        .setRevision(newest);
+            }
+            countOperations(new ReadTxnResult(newest, outline));
+            return new DeferredResponse(newest, outline.build(), ranges);
+        }));
+    }
+
+    private static DeferredResponse.Range deferAt(int operation, RangeRequest request, long newest) {
+        long pinned = request.getRevision() > 0 ? request.getRevision() : newest;
+        return new DeferredResponse.Range(operation, request, RevisionLog.firstRow(pinned + 1));
+    }
+
+    /**
+     * Selects the keys of a response and computes its size. Blocks on disk reads only to sort by value. The caller must
+     * close the result.
+     *
+     * @param sizeCheck receives the memory that sorting needs
+     * @return null if a revision of the response is compacted
+     */
+    public @Nullable ResponseEncoder open(
+            DeferredResponse response, ResponseHeader header, ResponseSizeCheck sizeCheck) {
+        return withContent(content -> ResponseEncoder.open(content, response, header, sizeCheck));
+    }
+
     private ReadTxnResult countOperations(ReadTxnResult response) {
         int ranges = response.body().getResponsesCount();
         for (int i = 0; i < ranges; i++) {
@@ -241,21 +291,27 @@ public final class KvStore {
         current.setCompactRevision(revision);
     }
 
-    /**
-     * Begins the next sweep and returns its compact revision. The hash of a compaction is computed when all earlier
-     * sweeps have finished, because only then it covers exactly the remaining rows. Apply thread.
-     */
-    long beginSweep() {
-        long target = current.compactRevision();
+    /** The compact revision of the next sweep. Apply thread. */
+    long nextSweep() {
         Map.Entry<Long, CompactionHashes.Compaction> next = compactions.firstWithoutHash();
-        if (next != null && next.getValue().previous() > current.compactFinished()) {
-            target = next.getValue().previous();
-        } else if (next != null) {
-            target = next.getKey();
+        if (next == null) {
+            return current.compactRevision();
+        }
+        return next.getValue().previous() > current.compactFinished()
+                ? next.getValue().previous()
+                : next.getKey();
+    }
+
+    /**
+     * Begins a sweep. The hash of a compaction is computed when all earlier sweeps have finished, because only then it
+     * covers exactly the remaining rows. Apply thread.
+     */
+    void beginSweep(long target) {
+        CompactionHashes.Compaction compaction = compactions.get(target);
+        if (compaction != null && compaction.hash() == null && compaction.previous() <= current.compactFinished()) {
             compactions.setHash(target, current.log.checksum(RevisionLog.firstRow(target + 1)));
         }
         current.setSweepRevision(target);
-        return target;
     }
 
     /** The response at this revision, which need not be published yet; null if it was compacted meanwhile. */

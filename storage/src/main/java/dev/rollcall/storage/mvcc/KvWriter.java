@@ -41,7 +41,7 @@ public final class KvWriter {
      */
     public void restore(KvRow row) {
         KeyHistory history = store.current().index.getOrAdd(row.key());
-        Revision revision = new Revision(history, row.rowId(), row.createRevision(), row.version(), row.lease(), null);
+        Revision revision = Revision.stored(history, row);
         if (row.tombstone() != revision.tombstone()) {
             throw new IllegalStateException("row " + row.rowId() + " of the state file is inconsistent");
         }
@@ -125,6 +125,14 @@ public final class KvWriter {
         store.current().checkReadableInTxn(request.getRevision(), revision());
     }
 
+    /** Describes a range as seen by the current request, without reading it. Its revision must have been checked. */
+    public DeferredResponse.Range defer(int operation, RangeRequest request) {
+        long endRow = request.getRevision() > 0
+                ? RevisionLog.firstRow(request.getRevision() + 1)
+                : RevisionLog.firstRow(finished + 1) + events.size();
+        return new DeferredResponse.Range(operation, request, endRow);
+    }
+
     /** Whether all guards hold as seen by the current request. */
     public boolean holds(List<Compare> compares) {
         return KvStore.holds(store.current(), compares, revision());
@@ -177,7 +185,8 @@ public final class KvWriter {
             return false;
         }
         detach(before.lease, before.owner.key);
-        append(new Revision(before.owner, nextRowId(), 0, 0, 0, null), new byte[0]);
+        byte[] none = new byte[0];
+        append(new Revision(before.owner, nextRowId(), 0, 0, 0, none), none);
         return true;
     }
 

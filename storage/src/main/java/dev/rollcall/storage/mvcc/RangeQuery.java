@@ -9,6 +9,8 @@ import dev.rollcall.storage.api.RangeResponse;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 final class RangeQuery {
     private static final Comparator<KeyValue> BY_VALUE =
             Comparator.comparing(KeyValue::getValue, ByteString.unsignedLexicographicalComparator());
+
+    /** A page has no further key after this size: small values can be followed by large ones. */
+    private static final int PAGE_BYTES = 512 << 10;
 
     private final KvContent store;
     private final RangeRequest request;
@@ -40,7 +45,7 @@ final class RangeQuery {
         byValue = request.getSortTarget() == SortTarget.VALUE;
     }
 
-    /** Stops at the limit. The count then does not cover the whole range. */
+    /** Stops at the limit, or after {@link #PAGE_BYTES}. The count then does not cover the whole range. */
     RangeQuery page() {
         page = true;
         return this;
@@ -65,14 +70,75 @@ final class RangeQuery {
             return null;
         }
         long limit = request.getLimit();
-        response.setMore(limit > 0 && matched > limit);
+        response.setMore(page ? matched > found.size() : limit > 0 && matched > limit);
         return response.addAllKvs(kvs);
+    }
+
+    /**
+     * The keys of a response, without their values.
+     *
+     * @param revisions in the order of the response; valid while their revision is pinned
+     * @param bytes their encoded size
+     * @param listed number of revisions that are kept in a list, because the index has another order
+     */
+    record Selection(
+            Iterable<Revision> revisions, boolean keysOnly, long bytes, int listed, long count, boolean more) {}
+
+    /** Selects the keys as they were below a row, whose revision must be pinned. Only a sort by value reads the disk. */
+    Selection select(long endRow) {
+        Iterable<KeyHistory> histories = store.index.in(KeyInterval.of(request.getKey(), request.getRangeEnd()));
+        boolean keysOnly = request.getKeysOnly();
+        long limit = collectLimit();
+        List<Revision> found = new ArrayList<>();
+        long count = 0;
+        long matched = 0;
+        long bytes = 0;
+        for (KeyHistory history : histories) {
+            Revision revision = history.before(endRow);
+            if (revision == null || revision.tombstone()) {
+                continue;
+            }
+            count++;
+            if (!request.getCountOnly() && matches(revision) && ++matched <= limit) {
+                bytes += KeyValues.fieldBytes(revision, keysOnly);
+                if (sorted) {
+                    found.add(revision);
+                }
+            }
+        }
+        boolean more = request.getLimit() > 0 && matched > request.getLimit();
+        if (sorted) {
+            List<Revision> first = sortAndLimit(found);
+            bytes = first.stream()
+                    .mapToLong(revision -> KeyValues.fieldBytes(revision, keysOnly))
+                    .sum();
+            return new Selection(first, keysOnly, bytes, first.size(), count, more);
+        }
+        long selected = Math.min(matched, limit);
+        Iterable<Revision> revisions = () -> StreamSupport.stream(histories.spliterator(), false)
+                .map(history -> history.before(endRow))
+                .filter(Objects::nonNull)
+                .filter(revision -> !revision.tombstone() && matches(revision))
+                .limit(selected)
+                .iterator();
+        return new Selection(revisions, keysOnly, bytes, 0, count, more);
+    }
+
+    private List<Revision> sortAndLimit(List<Revision> found) {
+        sizeCheck.add((long) found.size() * (byValue ? ValueOrder.KEY_BYTES : Integer.BYTES));
+        if (byValue) {
+            ValueOrder.sort(found, store.values, descending());
+        } else {
+            found.sort(order());
+        }
+        return List.copyOf(applyLimit(found));
     }
 
     private long collect(long pinned, List<Revision> found, RangeResponse.Builder response) {
         long limit = collectLimit();
         long count = 0;
         long matched = 0;
+        long pageBytes = 0;
         for (KeyHistory history : store.index.in(KeyInterval.of(request.getKey(), request.getRangeEnd()))) {
             if (light != null && !light.tryAddKey()) {
                 heavy = true;
@@ -85,8 +151,9 @@ final class RangeQuery {
             count++;
             if (!request.getCountOnly() && matches(revision)) {
                 matched++;
-                if (matched <= limit) {
+                if (matched <= limit && pageBytes < PAGE_BYTES) {
                     found.add(revision);
+                    pageBytes += page ? KeyValues.fieldBytes(revision, request.getKeysOnly()) : 0;
                 } else if (page) {
                     break;
                 }
@@ -126,15 +193,19 @@ final class RangeQuery {
     /** Sorts and limits the revisions before it reads any value. */
     private @Nullable List<KeyValue> sortAndRead(List<Revision> found) {
         if (sorted) {
-            Comparator<Revision> order = switch (request.getSortTarget()) {
-                case VERSION -> Comparator.comparingLong(revision -> revision.version);
-                case CREATE -> Comparator.comparingLong(revision -> revision.createRevision);
-                case MOD -> Comparator.comparingLong(Revision::main);
-                default -> (a, b) -> java.util.Arrays.compareUnsigned(a.owner.key, b.owner.key);
-            };
-            found.sort(descending() ? order.reversed() : order);
+            found.sort(order());
         }
         return read(applyLimit(found), request.getKeysOnly());
+    }
+
+    private Comparator<Revision> order() {
+        Comparator<Revision> order = switch (request.getSortTarget()) {
+            case VERSION -> Comparator.comparingLong(revision -> revision.version);
+            case CREATE -> Comparator.comparingLong(revision -> revision.createRevision);
+            case MOD -> Comparator.comparingLong(Revision::main);
+            default -> (a, b) -> java.util.Arrays.compareUnsigned(a.owner.key, b.owner.key);
+        };
+        return descending() ? order.reversed() : order;
     }
 
     private @Nullable List<KeyValue> readAndSort(List<Revision> found) {

@@ -13,10 +13,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class Revision {
     private static final VarHandle VALUE;
+    private static final VarHandle STATE;
+    private static final int REFERENCED = 1;
+    private static final int SUPERSEDED = 2;
+    private static final int FLAG_BITS = 2;
 
     static {
         try {
             VALUE = MethodHandles.lookup().findVarHandle(Revision.class, "value", byte[].class);
+            STATE = MethodHandles.lookup().findVarHandle(Revision.class, "state", int.class);
         } catch (ReflectiveOperationException e) {
             throw new ExceptionInInitializerError(e);
         }
@@ -31,20 +36,52 @@ final class Revision {
     final long lease;
     private volatile byte @Nullable [] value;
 
-    /** Whether the value was read since {@link ValueCache} last examined it. A stale value is harmless. */
-    boolean referenced;
+    /** The size of the value and two flags. Separate fields would make each revision 8 bytes larger. */
+    private volatile int state;
 
-    /** Whether the key has a newer revision, so that compaction may delete this one. */
-    volatile boolean superseded;
-
-    /** @param value null if the value is in the file only */
-    Revision(KeyHistory owner, long rowId, long createRevision, long version, long lease, byte @Nullable [] value) {
+    Revision(KeyHistory owner, long rowId, long createRevision, long version, long lease, byte[] value) {
         this.owner = owner;
         this.rowId = rowId;
         this.createRevision = createRevision;
         this.version = version;
         this.lease = lease;
         this.value = version == 0 ? NO_VALUE : value;
+        this.state = value.length << FLAG_BITS;
+    }
+
+    /** A revision whose value stays in the file. */
+    static Revision stored(KeyHistory owner, KvRow row) {
+        Revision revision =
+                new Revision(owner, row.rowId(), row.createRevision(), row.version(), row.lease(), row.value());
+        if (!revision.tombstone()) {
+            revision.evictValue();
+        }
+        return revision;
+    }
+
+    /** Size of the value, wherever it is. */
+    int valueBytes() {
+        return state >>> FLAG_BITS;
+    }
+
+    /** Whether the value was read since {@link ValueCache} last examined it. */
+    boolean referenced() {
+        return (state & REFERENCED) != 0;
+    }
+
+    void setReferenced(boolean referenced) {
+        if (referenced != referenced()) {
+            var unused = (int) STATE.getAndBitwiseXor(this, REFERENCED);
+        }
+    }
+
+    /** Whether the key has a newer revision, so that compaction may delete this one. */
+    boolean superseded() {
+        return (state & SUPERSEDED) != 0;
+    }
+
+    void setSuperseded() {
+        var unused = (int) STATE.getAndBitwiseOr(this, SUPERSEDED);
     }
 
     long main() {

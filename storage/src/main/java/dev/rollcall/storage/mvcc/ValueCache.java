@@ -67,7 +67,7 @@ final class ValueCache {
             return cached;
         }
         byte[] loaded = load(revision);
-        if (loaded != null && !revision.superseded && revision.cacheValue(loaded)) {
+        if (loaded != null && !revision.superseded() && revision.cacheValue(loaded)) {
             bytes.addAndGet(loaded.length + OVERHEAD_BYTES);
             clock.add(revision);
             evict();
@@ -81,9 +81,18 @@ final class ValueCache {
         return cached != null ? cached : load(revision);
     }
 
+    /** The value of a revision that is pinned; see {@link #getUncached}. */
+    byte[] getPinned(Revision revision) {
+        byte[] value = getUncached(revision);
+        if (value == null) {
+            throw missing("row " + revision.rowId);
+        }
+        return value;
+    }
+
     private byte @Nullable [] load(Revision revision) {
         byte[] loaded = loader.value(revision.rowId);
-        if (loaded == null && !revision.superseded && !revision.tombstone()) {
+        if (loaded == null && !revision.superseded() && !revision.tombstone()) {
             throw missing("row " + revision.rowId);
         }
         return loaded;
@@ -97,8 +106,8 @@ final class ValueCache {
     /** The value if it is cached, else null. */
     byte @Nullable [] getIfPresent(Revision revision) {
         byte[] cached = revision.value();
-        if (cached != null && !revision.referenced) {
-            revision.referenced = true;
+        if (cached != null) {
+            revision.setReferenced(true);
         }
         return cached;
     }
@@ -122,9 +131,9 @@ final class ValueCache {
             int size = (value == null ? 0 : value.length) + OVERHEAD_BYTES;
             probationBytes.addAndGet(-size);
             // The state writer calls this too, so the polled revision may not be the one that was peeked.
-            boolean keep = oldest.main() > flushedRevision || (oldest.referenced && !oldest.superseded);
+            boolean keep = oldest.main() > flushedRevision || (oldest.referenced() && !oldest.superseded());
             if (keep || value == null) {
-                oldest.referenced = false;
+                oldest.setReferenced(false);
                 clock.add(oldest);
             } else {
                 bytes.addAndGet(-size);
@@ -140,9 +149,9 @@ final class ValueCache {
                 return;
             }
             byte[] value = oldest.value();
-            boolean keep = oldest.main() > flushedRevision || (oldest.referenced && !oldest.superseded);
+            boolean keep = oldest.main() > flushedRevision || (oldest.referenced() && !oldest.superseded());
             if (keep || value == null) {
-                oldest.referenced = false;
+                oldest.setReferenced(false);
                 clock.add(oldest);
             } else {
                 bytes.addAndGet(-(value.length + OVERHEAD_BYTES));

@@ -72,11 +72,6 @@ public record KvRow(
         return rowId(main, sub);
     }
 
-    /** A copy without the value that keeps the checksum of the full row. */
-    public KvRow withoutValue() {
-        return new KvRow(main, sub, key, createRevision, version, lease, tombstone, NO_VALUE, crc);
-    }
-
     /** Whether the checksum matches the columns. */
     public boolean isIntact() {
         return crc == new KvRow(main, sub, key, createRevision, version, lease, tombstone, value).crc;

@@ -130,7 +130,7 @@ final class StateFileImage implements StateImage {
                     throw badChecksum("row ", whole.rowId());
                 }
                 seen.add(RowCountChecksum.Table.KV, whole.rowId());
-                consumer.accept(whole.withoutValue());
+                consumer.accept(whole);
             }
         } catch (SQLException e) {
             throw file.failed("reading", e);

@@ -89,7 +89,7 @@ public final class MemoryStateFile implements StateImage, ValueLoader {
 
     @Override
     public void forEachRow(Consumer<KvRow> consumer) {
-        rows.values().forEach(row -> consumer.accept(row.withoutValue()));
+        rows.values().forEach(consumer);
     }
 
     @Override

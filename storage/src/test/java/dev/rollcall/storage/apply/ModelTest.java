@@ -1,5 +1,6 @@
 package dev.rollcall.storage.apply;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.MessageLite;
@@ -9,17 +10,25 @@ import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.LeaseGrantRequest;
 import dev.rollcall.storage.api.LeaseRevokeRequest;
 import dev.rollcall.storage.api.RangeRequest;
+import dev.rollcall.storage.api.RangeResponse;
+import dev.rollcall.storage.api.RequestOp;
+import dev.rollcall.storage.api.ResponseHeader;
 import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.lease.LeaseExpiry;
 import dev.rollcall.storage.lease.LeaseView;
+import dev.rollcall.storage.mvcc.DeferredResponse;
 import dev.rollcall.storage.mvcc.HashResult;
+import dev.rollcall.storage.mvcc.KvStore;
+import dev.rollcall.storage.mvcc.ResponseEncoder;
 import dev.rollcall.storage.mvcc.ResponseSizeCheck;
 import dev.rollcall.storage.mvcc.RevisionEvents;
 import dev.rollcall.storage.mvcc.RevisionFeed;
 import dev.rollcall.storage.row.KvRow;
+import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +48,9 @@ class ModelTest {
         new Run(seed).run();
     }
 
+    /** A response that is read while later commands run. */
+    private record SlowRead(ResponseEncoder encoder, byte[] expected, ByteArrayOutputStream read) {}
+
     private static final class Run {
         private final RandomGenerator random;
         private final RandomCommands commands;
@@ -48,6 +60,8 @@ class ModelTest {
         /** Hashes at the compactions since the last start, computed before each. */
         private final List<HashResult> compactions = new ArrayList<>();
 
+        private final List<SlowRead> slowReads = new ArrayList<>();
+
         Run(long seed) {
             random = RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
             commands = new RandomCommands(random);
@@ -55,7 +69,9 @@ class ModelTest {
 
         void run() {
             for (int step = 0; step < STEPS; step++) {
+                member.responseBudgetBytes = commands.oneIn(2) ? Long.MAX_VALUE : random.nextInt(400);
                 runRandomCommand();
+                slowReads.removeIf(this::readOn);
                 assertEquals(model.revision(), member.state().kv().revision());
                 if (step % 10 == 0) {
                     compareReads();
@@ -95,7 +111,39 @@ class ModelTest {
         }
 
         private void assertSameResponse(@Nullable MessageLite expected, CommandResult outcome) {
-            assertEquals(expected, outcome.response());
+            DeferredResponse deferred = outcome.deferred();
+            if (deferred == null) {
+                assertEquals(expected, outcome.response());
+            } else {
+                beginRead(Objects.requireNonNull(expected), deferred);
+            }
+        }
+
+        private void beginRead(MessageLite expected, DeferredResponse response) {
+            ResponseHeader header =
+                    ResponseHeader.newBuilder().setRevision(response.revision()).build();
+            ResponseEncoder encoder =
+                    Objects.requireNonNull(member.state().kv().open(response, header, ResponseSizeCheck.UNBOUNDED));
+            byte[] whole = RangeResponse.newBuilder()
+                    .setHeader(header)
+                    .build()
+                    .toByteString()
+                    .concat(expected.toByteString())
+                    .toByteArray();
+            assertEquals(model.revision(), response.revision());
+            assertEquals(whole.length, encoder.size());
+            slowReads.add(new SlowRead(encoder, whole, new ByteArrayOutputStream()));
+        }
+
+        /** Returns whether the response is complete. */
+        private boolean readOn(SlowRead slow) {
+            slow.read().writeBytes(slow.encoder().read(1 + random.nextInt(8)));
+            if (slow.read().size() < slow.expected().length) {
+                return false;
+            }
+            assertArrayEquals(slow.expected(), slow.read().toByteArray());
+            slow.encoder().close();
+            return true;
         }
 
         private void txn() {
@@ -158,6 +206,7 @@ class ModelTest {
             int before = member.state().stateHash();
             int atOldRevision = member.state().kv().hashKv(oldRevision()).hash();
             member.restart();
+            slowReads.clear();
             compactions.clear();
             assertEquals(before, member.state().stateHash());
             assertEquals(
@@ -192,7 +241,23 @@ class ModelTest {
                                 .range(request, ResponseSizeCheck.UNBOUNDED)
                                 .body()
                                 .build());
+                compareDeferred(request);
             }
+        }
+
+        /** With all orders, of which the model knows only some. */
+        private void compareDeferred(RangeRequest unsorted) {
+            RangeRequest request = unsorted.toBuilder()
+                    .setSortTargetValue(random.nextInt(5))
+                    .setSortOrderValue(random.nextInt(3))
+                    .build();
+            KvStore kv = member.state().kv();
+            beginRead(kv.range(request, ResponseSizeCheck.UNBOUNDED).body().build(), kv.defer(request));
+            TxnRequest txn = TxnRequest.newBuilder()
+                    .addSuccess(RequestOp.newBuilder().setRequestRange(request))
+                    .addSuccess(RequestOp.newBuilder().setRequestRange(commands.range()))
+                    .build();
+            beginRead(kv.readTxn(txn, ResponseSizeCheck.UNBOUNDED).body().build(), kv.defer(txn));
         }
 
         private void compareFeed() {

@@ -94,7 +94,7 @@ class SqliteStateTest {
         assertEquals(
                 List.of(2L, 1L, 77L, false),
                 List.of(read.createRevision(), read.version(), read.lease(), read.tombstone()));
-        assertEquals(0, read.value().length);
+        assertArrayEquals(utf8("two"), read.value());
         assertTrue(rows.get(2).tombstone());
         assertArrayEquals(utf8("two"), state.value(put.rowId()));
         assertArrayEquals(new byte[0], state.value(empty.rowId()));

@@ -105,7 +105,16 @@ class ProposalsTest {
     private CommandResult apply(long requestId, long origin) {
         assertTrue(responseMemory.take(100, 0));
         CommandResult outcome = new CommandResult(
-                CommandKind.PUT, 9, soft.term(), requestId, origin, 5, PutResponse.getDefaultInstance(), null, 100);
+                CommandKind.PUT,
+                9,
+                soft.term(),
+                requestId,
+                origin,
+                5,
+                PutResponse.getDefaultInstance(),
+                null,
+                100,
+                null);
         CompletionBatch responses = new CompletionBatch();
         proposals.completed(outcome, responses);
         responses.flush();
