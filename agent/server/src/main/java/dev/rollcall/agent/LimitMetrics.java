@@ -259,6 +259,14 @@ final class LimitMetrics {
         metrics.gauge(
                 "rollcall_heavy_read_bytes", "Memory of large responses under construction.", backend::heavyReadBytes);
         metrics.gauge(
+                "rollcall_large_response_bytes",
+                "Memory of large responses that are being sent in parts.",
+                backend.largeResponses()::heldBytes);
+        metrics.functionCounter(
+                "rollcall_large_responses_refused_total",
+                "Large responses that were refused, or ended because their client did not read.",
+                backend.largeResponses()::refused);
+        metrics.gauge(
                 "rollcall_auth_tokens",
                 "Tokens of users that have logged in.",
                 () -> backend.authentication().tokens());

@@ -40,6 +40,10 @@ import org.slf4j.LoggerFactory;
 final class VoterRole implements AgentRole {
     private static final Logger log = LoggerFactory.getLogger(VoterRole.class);
     private static final HeapShares HEAP = HeapShares.ofThisProcess();
+
+    /** Election timeouts without a leader after which streams that require one end. Source: etcd, {@code maxNoLeaderCnt}. */
+    private static final long LEADERLESS_ELECTIONS = 3;
+
     private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final Vertx vertx;
@@ -77,7 +81,7 @@ final class VoterRole implements AgentRole {
                         member.copies(),
                         member.info(),
                         new RequestDurations(metrics)),
-                limits(config.limits()),
+                limits(config.limits(), config.cluster().timing().electionMs()),
                 config.auth().clients());
         this.withLocks = new ConcurrencyBackend(vertx, backend);
         this.compactor = new AutoCompactor(
@@ -152,7 +156,7 @@ final class VoterRole implements AgentRole {
         return !excluded && self != null && self.role().votes();
     }
 
-    private static EtcdLimits limits(AgentConfig.Limits limits) {
+    private static EtcdLimits limits(AgentConfig.Limits limits, int electionMs) {
         EtcdLimits defaults = EtcdLimits.DEFAULT;
         return new EtcdLimits(
                 limits.maxTxnOps(),
@@ -163,7 +167,7 @@ final class VoterRole implements AgentRole {
                 HEAP.readResponseBytes(),
                 defaults.pendingResponses(),
                 HEAP.streamBytes(),
-                defaults.leaderlessMs(),
+                LEADERLESS_ELECTIONS * electionMs,
                 new EtcdLimits.Watch(
                         limits.watchProgressNotifyInterval().toMillis(),
                         limits.maxRequestBytes() + (512 << 10),

@@ -9,9 +9,15 @@ import org.jspecify.annotations.Nullable;
  * @param timeoutMs time until the client's deadline; 0 if there is none
  * @param cancellation tells when the client no longer waits
  * @param maxResponseBytes a larger response from another process is refused before it takes memory
+ * @param receiver takes a large response in parts; null if the caller needs it whole
  */
 public record CallContext(
-        Caller caller, boolean requireLeader, long timeoutMs, Cancellation cancellation, int maxResponseBytes) {
+        Caller caller,
+        boolean requireLeader,
+        long timeoutMs,
+        Cancellation cancellation,
+        int maxResponseBytes,
+        @Nullable PartsReceiver receiver) {
     /** Metadata key of {@link #requireLeader}. */
     public static final String REQUIRE_LEADER_KEY = "hasleader";
     /**
@@ -24,6 +30,12 @@ public record CallContext(
 
     /** Context of calls by this process itself. */
     public static final CallContext INTERNAL = internal(false, 0);
+
+    /** Context of a call whose response is one array. */
+    public CallContext(
+            Caller caller, boolean requireLeader, long timeoutMs, Cancellation cancellation, int maxResponseBytes) {
+        this(caller, requireLeader, timeoutMs, cancellation, maxResponseBytes, null);
+    }
 
     /** Context of a call whose response only the limits of the client restrict. */
     public CallContext(Caller caller, boolean requireLeader, long timeoutMs, Cancellation cancellation) {
@@ -80,12 +92,17 @@ public record CallContext(
 
     /** Returns this context for another caller. */
     public CallContext withCaller(Caller other) {
-        return new CallContext(other, requireLeader, timeoutMs, cancellation, maxResponseBytes);
+        return new CallContext(other, requireLeader, timeoutMs, cancellation, maxResponseBytes, receiver);
+    }
+
+    /** Returns this context with a {@link #receiver}. */
+    public CallContext withReceiver(PartsReceiver parts) {
+        return new CallContext(caller, requireLeader, timeoutMs, cancellation, maxResponseBytes, parts);
     }
 
     /** Returns this context with another {@link #maxResponseBytes}. */
     public CallContext withMaxResponseBytes(int bytes) {
-        return new CallContext(caller, requireLeader, timeoutMs, cancellation, bytes);
+        return new CallContext(caller, requireLeader, timeoutMs, cancellation, bytes, receiver);
     }
 
     /** Whether this process itself made the call. */

@@ -3,6 +3,7 @@ package dev.rollcall.agent.client;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.call.PartsReceiver;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.net.GrpcStatus;
@@ -102,7 +103,7 @@ public final class EndpointClient implements Backend {
 
     private Future<byte[]> unary(Future<GrpcCall> call, byte[] request, CallContext context) {
         long timeoutMs = context.timeoutMs() > 0 ? context.timeoutMs() : options.callTimeoutMs();
-        return attempt(call, request, timeoutMs).outcome().recover(this::withEndpoint);
+        return attempt(call, request, timeoutMs, context.receiver()).outcome().recover(this::withEndpoint);
     }
 
     @Override
@@ -159,8 +160,8 @@ public final class EndpointClient implements Backend {
     }
 
     /** One attempt of a unary call. Fails with {@link UnsentException} if the call certainly had no effect. */
-    UnaryCall attempt(Future<GrpcCall> request, byte[] message, long timeoutMs) {
-        UnaryCall call = new UnaryCall(vertx, this);
+    UnaryCall attempt(Future<GrpcCall> request, byte[] message, long timeoutMs, @Nullable PartsReceiver receiver) {
+        UnaryCall call = new UnaryCall(vertx, this, receiver);
         call.begin(request, message, timeoutMs);
         return call;
     }

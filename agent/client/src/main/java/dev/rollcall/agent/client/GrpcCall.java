@@ -40,6 +40,16 @@ final class GrpcCall {
         /** A message. Its memory counts as used until {@link GrpcCall#release}, or until the call ends. */
         void message(byte[] message);
 
+        /** A large message of this size begins. Returns whether to pass it to {@link #part} as it arrives. */
+        default boolean takesParts(int bytes) {
+            return false;
+        }
+
+        /** The next bytes of such a message, when the listener {@link #isReady}. */
+        default void part(byte[] bytes) {
+            throw new IllegalStateException("this listener takes no parts");
+        }
+
         /** The call ended, with an error unless null. */
         void ended(@Nullable EtcdException status);
 

@@ -10,6 +10,8 @@ import io.vertx.core.http.HttpClientResponse;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reads the messages of a response one at a time: a flag for compression, the length, the message. While the listener is slow, or {@link
@@ -17,7 +19,12 @@ import org.jspecify.annotations.Nullable;
  * over HTTP/2, "Length-Prefixed-Message".
  */
 final class ResponseReader {
+    private static final Logger LOG = LoggerFactory.getLogger(ResponseReader.class);
+
     static final int PREFIX_BYTES = Byte.BYTES + Integer.BYTES;
+
+    /** A larger message is passed on in parts if the listener takes them. One value of the default size is smaller. */
+    private static final int WHOLE_BYTES = 2 << 20;
 
     /** Why no message is begun. */
     private enum Stop {
@@ -39,6 +46,9 @@ final class ResponseReader {
     private int length;
     private byte @Nullable [] message;
     private int messageBytes;
+
+    /** Whether the message is passed on as it arrives. */
+    private boolean inParts;
     /** Data that was received before reading stopped, and how much of it is read. */
     private @Nullable Buffer unread;
 
@@ -128,13 +138,15 @@ final class ResponseReader {
     }
 
     private boolean needsData() {
-        return prefixBytes < PREFIX_BYTES || (message != null && messageBytes < message.length);
+        return prefixBytes < PREFIX_BYTES || ((message != null || inParts) && messageBytes < length);
     }
 
     private void readOn(Buffer data) {
         byte[] part = message;
         if (prefixBytes < PREFIX_BYTES) {
             prefixBytes += copy(data, prefix, prefixBytes);
+        } else if (inParts) {
+            passOn(data);
         } else if (part == null) {
             begin();
         } else {
@@ -147,6 +159,20 @@ final class ResponseReader {
         }
     }
 
+    private void passOn(Buffer data) {
+        if (!listener.isReady()) {
+            awaitListener();
+            return;
+        }
+        byte[] part = new byte[Math.min(length - messageBytes, data.length() - position)];
+        messageBytes += copy(data, part, 0);
+        if (messageBytes == length) {
+            inParts = false;
+            prefixBytes = 0;
+        }
+        listener.part(part);
+    }
+
     private int copy(Buffer data, byte[] to, int at) {
         int bytes = Math.min(to.length - at, data.length() - position);
         data.getBytes(position, position + bytes, to, at);
@@ -157,12 +183,19 @@ final class ResponseReader {
     /** Begins a message if the listener is ready and there is memory. */
     private void begin() {
         length = Buffer.buffer(prefix).getInt(1);
-        if (Integer.compareUnsigned(length, maxBytes) > 0) {
+        if (length > Math.min(WHOLE_BYTES, memory.maxMessageBytes()) && prefix[0] == 0 && listener.takesParts(length)) {
+            inParts = true;
+            messageBytes = 0;
+        } else if (Integer.compareUnsigned(length, maxBytes) > 0) {
             abort.accept(new EtcdException(
                     GrpcStatus.RESOURCE_EXHAUSTED,
                     "grpc: received message larger than max (" + Integer.toUnsignedString(length) + " vs. " + maxBytes
                             + ")"));
         } else if (length > memory.maxMessageBytes()) {
+            LOG.warn(
+                    "etcd client: refusing a response of {} bytes to {}: start this process with a larger heap",
+                    length,
+                    response.request().path());
             abort.accept(new EtcdException(
                     GrpcStatus.RESOURCE_EXHAUSTED,
                     "rollcall: the response is larger than " + memory.maxMessageBytes()

@@ -1,26 +1,31 @@
 package dev.rollcall.agent.client;
 
+import dev.rollcall.agent.call.PartsReceiver;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** One unary call. Completes exactly once, at its deadline at the latest. */
+/** One unary call. Completes exactly once, at its deadline at the latest; with a response in parts, when that begins. */
 final class UnaryCall implements GrpcCall.Listener {
 
     private final Vertx vertx;
     private final EndpointClient client;
     private final Promise<byte[]> outcome = Promise.promise();
+    private final @Nullable PartsReceiver receiver;
+    private @Nullable ForwardedParts parts;
     private @Nullable GrpcCall sent;
     private byte @Nullable [] response;
     private long timer;
     private boolean abandoned;
     private boolean ended;
 
-    UnaryCall(Vertx vertx, EndpointClient client) {
+    UnaryCall(Vertx vertx, EndpointClient client, @Nullable PartsReceiver receiver) {
+        this.receiver = receiver;
         this.vertx = vertx;
         this.client = client;
     }
@@ -47,6 +52,34 @@ final class UnaryCall implements GrpcCall.Listener {
     @Override
     public boolean wants(int bytes) {
         return !abandoned || ReceiveMemory.isSmall(bytes);
+    }
+
+    @Override
+    public boolean takesParts(int bytes) {
+        GrpcCall call = sent;
+        if (receiver == null || call == null || abandoned || !end()) {
+            return false;
+        }
+        client.responseReceived();
+        ForwardedParts large = new ForwardedParts(client, call, bytes);
+        parts = large;
+        outcome.complete(receiver.offer(large));
+        return true;
+    }
+
+    @Override
+    public boolean isReady() {
+        return parts == null || parts.isWanted();
+    }
+
+    @Override
+    public void onReady(Runnable task) {
+        Objects.requireNonNull(parts).onWanted(task);
+    }
+
+    @Override
+    public void part(byte[] bytes) {
+        Objects.requireNonNull(parts).received(bytes);
     }
 
     private void send(GrpcCall call, byte[] message) {
@@ -101,7 +134,9 @@ final class UnaryCall implements GrpcCall.Listener {
     }
 
     private void fail(Throwable cause) {
-        if (end()) {
+        if (parts != null) {
+            parts.fail(cause instanceof UnsentException ? client.connectionLost() : cause);
+        } else if (end()) {
             outcome.fail(cause);
         }
     }

@@ -462,7 +462,7 @@ public final class Upstream implements Backend {
         }
 
         private void attempt(EndpointClient client, long timeoutMs) {
-            UnaryCall attempt = client.attempt(client.request(method, call), message, timeoutMs);
+            UnaryCall attempt = client.attempt(client.request(method, call), message, timeoutMs, call.receiver());
             inFlight.add(attempt);
             attempt.outcome()
                     .onComplete(

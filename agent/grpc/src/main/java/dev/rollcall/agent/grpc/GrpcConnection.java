@@ -561,8 +561,23 @@ final class GrpcConnection extends Http2ConnectionHandler {
                                 channel().voidPromise());
                 return;
             }
+        } catch (Http2Exception e) {
+            fail(e);
+            return;
+        }
+        // It stays in the heap, where unsent responses are limited. Direct buffers only hold what the socket accepts.
+        writeFlowControlled(call, stream, Unpooled.wrappedBuffer(ResponseMessage.prefix(response.length), response));
+    }
+
+    /** Sends bytes of a stream's messages when there is a window for them. */
+    void writeFlowControlled(ServerCall call, Http2Stream stream, ByteBuf data) {
+        if (!stream.state().localSideOpen()) {
+            return;
+        }
+        Http2RemoteFlowController flow = encoder().flowController();
+        try {
             ResponseMessage message =
-                    new ResponseMessage(call::holdResponse, () -> responded = true, encoder(), stream.id(), response);
+                    new ResponseMessage(call::holdResponse, () -> responded = true, encoder(), stream.id(), data);
             flow.addFlowControlled(stream, message);
             flow.writePendingBytes();
             message.hold();

@@ -10,9 +10,10 @@ import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.handler.codec.http2.Http2RemoteFlowController;
 import io.netty.util.concurrent.Future;
+import java.nio.ByteBuffer;
 import java.util.function.IntConsumer;
 
-/** A response message in HTTP/2 flow control. Counts as held memory while it waits for a window or for the socket. */
+/** A response message, or a part of one, in HTTP/2 flow control. Counts as held memory while it waits for a window or for the socket. */
 final class ResponseMessage implements Http2RemoteFlowController.FlowControlled {
     /** A flag for compression and the length. */
     static final int PREFIX_BYTES = Byte.BYTES + Integer.BYTES;
@@ -36,16 +37,19 @@ final class ResponseMessage implements Http2RemoteFlowController.FlowControlled 
      * @param hold is told how much memory waits for the client, and negative numbers when it is released
      * @param sent is called for each frame
      */
-    ResponseMessage(IntConsumer hold, Runnable sent, Http2ConnectionEncoder encoder, int streamId, byte[] message) {
+    ResponseMessage(IntConsumer hold, Runnable sent, Http2ConnectionEncoder encoder, int streamId, ByteBuf data) {
         this.hold = hold;
         this.sent = sent;
         this.encoder = encoder;
         this.streamId = streamId;
-        this.heldBytes = PREFIX_BYTES + message.length;
+        this.heldBytes = data.readableBytes();
         this.size = heldBytes;
-        // It stays in the heap, where unsent responses are limited. Direct buffers only hold what the socket accepts.
-        ByteBuf prefix = Unpooled.buffer(PREFIX_BYTES).writeByte(0).writeInt(message.length);
-        this.data = Unpooled.wrappedBuffer(prefix, Unpooled.wrappedBuffer(message));
+        this.data = data;
+    }
+
+    /** The prefix of an uncompressed message of this size. */
+    static byte[] prefix(int bytes) {
+        return ByteBuffer.allocate(PREFIX_BYTES).put((byte) 0).putInt(bytes).array();
     }
 
     /** A complete DATA frame with a small message. */

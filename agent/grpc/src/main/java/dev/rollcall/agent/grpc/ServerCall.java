@@ -2,6 +2,7 @@ package dev.rollcall.agent.grpc;
 
 import dev.rollcall.net.GrpcStatus;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 import org.jspecify.annotations.Nullable;
@@ -112,9 +113,26 @@ public final class ServerCall {
 
     /** Sends a response message. Queues without limit: check {@link #isWritable} before sending much. Ignored after the end. */
     public void send(byte[] message) {
-        if (isClosed()) {
-            return;
+        if (!isClosed()) {
+            sendHeaders();
+            connection.write(this, stream, message);
         }
+    }
+
+    /** Begins a message of this size, whose bytes follow with {@link #sendPart}. */
+    public void beginMessage(int bytes) {
+        sendPart(ResponseMessage.prefix(bytes));
+    }
+
+    /** Sends the next bytes of the message that has begun; otherwise as {@link #send}. */
+    public void sendPart(byte[] part) {
+        if (!isClosed()) {
+            sendHeaders();
+            connection.writeFlowControlled(this, stream, Unpooled.wrappedBuffer(part));
+        }
+    }
+
+    private void sendHeaders() {
         if (!headersSent) {
             headersSent = true;
             if (halfClosed) {
@@ -122,7 +140,6 @@ public final class ServerCall {
             }
             connection.writeHeaders(stream, GrpcHeaders.INITIAL, false);
         }
-        connection.write(this, stream, message);
     }
 
     /** Ends the call, behind the messages sent before. Ignored after the end. */

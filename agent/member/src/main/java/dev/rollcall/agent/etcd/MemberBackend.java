@@ -13,10 +13,12 @@ import dev.rollcall.agent.etcd.auth.Authentication;
 import dev.rollcall.agent.etcd.cluster.ClusterService;
 import dev.rollcall.agent.etcd.common.Access;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
+import dev.rollcall.agent.etcd.common.LargeResponses;
 import dev.rollcall.agent.etcd.common.LeaderMonitor;
 import dev.rollcall.agent.etcd.common.MemberComponents;
 import dev.rollcall.agent.etcd.common.OpenStreams;
 import dev.rollcall.agent.etcd.common.Quota;
+import dev.rollcall.agent.etcd.common.ReadBudget;
 import dev.rollcall.agent.etcd.common.ReadWorkers;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.ServedStream;
@@ -99,6 +101,7 @@ public final class MemberBackend implements Backend, AutoCloseable {
     private final OpenStreams openStreams;
     private final ReadWorkers readWorkers;
     private final ReadWorkers hashWorkers;
+    private final LargeResponses responses;
     private final Runnable unsubscribe;
     private volatile boolean closed;
 
@@ -118,9 +121,10 @@ public final class MemberBackend implements Backend, AutoCloseable {
         this.hashWorkers = new ReadWorkers(vertx, "hashes", 1, HASHES_MAX, HASH_WAIT_MS, 0);
         this.authentication = new Authentication(vertx, parts, authOptions, limits, this::authChanged);
         this.access = authentication.access();
-        Writes writes = new Writes(parts, access, headers, limits);
+        this.responses = new LargeResponses(vertx, readWorkers, limits, LargeResponses.STALL_MS);
+        Writes writes = new Writes(parts, access, headers, limits, responses);
         Quota quota = new Quota(parts.info(), parts.store(), parts.proposer());
-        this.shared = new SharedComponents(parts, limits, headers, access, writes, quota, readWorkers);
+        this.shared = new SharedComponents(parts, limits, headers, access, writes, quota, readWorkers, responses);
         this.kv = new KvService(vertx, shared);
         this.leases = new LeaseService(shared);
         this.cluster = new ClusterService(shared, openStreams);
@@ -144,14 +148,20 @@ public final class MemberBackend implements Backend, AutoCloseable {
     public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
         Future<byte[]> response;
         try {
-            checkServing(context);
+            checkServing(context.requireLeader());
             response = authentication.isBehind(context)
                     ? shared.awaitReadIndex(context).compose(now -> call(method, request, context))
                     : call(method, request, context);
         } catch (RuntimeException e) {
             return Future.failedFuture(Failures.asEtcd(e));
         }
-        return response.recover(failure -> Future.failedFuture(Failures.asEtcd(failure)));
+        return response.recover(failure -> {
+            EtcdException error = Failures.asEtcd(failure);
+            if (ReadBudget.isTooLarge(error)) {
+                responses.report(context, "a call of " + method.method(), error.text());
+            }
+            return Future.failedFuture(error);
+        });
     }
 
     /** Checks calls that require a role or a login, and no permission for keys. Source: etcd, {@code v3rpc/maintenance.go}. */
@@ -175,11 +185,11 @@ public final class MemberBackend implements Backend, AutoCloseable {
         }
     }
 
-    private void checkServing(CallContext context) {
+    private void checkServing(boolean requireLeader) {
         if (closed || parts.store().members().wasRemoved(parts.info().memberId())) {
             throw EtcdError.STOPPED.exception();
         }
-        if (context.requireLeader() && parts.info().soft().leader() == 0) {
+        if (requireLeader && parts.info().soft().leader() == 0) {
             throw EtcdError.NO_LEADER.exception();
         }
     }
@@ -244,7 +254,9 @@ public final class MemberBackend implements Backend, AutoCloseable {
     /** @param behind whether to catch up first, at most once: a client can send a token of any index */
     private StreamCall open(EtcdMethod method, CallContext context, StreamSink sink, boolean behind) {
         try {
-            checkServing(context);
+            // The followers of a crashed leader give it up at once, when its watchers arrive. Those of etcd still take
+            // it for the leader then, and accept them.
+            checkServing(context.requireLeader() && !parts.info().hadLeaderWithin(limits.electionGraceMs()));
             if (method != EtcdMethod.SNAPSHOT) {
                 checkNotLearner();
             }
@@ -262,9 +274,7 @@ public final class MemberBackend implements Backend, AutoCloseable {
     private StreamCall serve(EtcdMethod method, CallContext context, StreamSink sink) {
         EventLoopState loop = loop();
         ServedStream stream = switch (method) {
-            case WATCH ->
-                new WatchStream(
-                        vertx, loop.watches(), headers, parts.readIndex(), limits, openStreams, access, context, sink);
+            case WATCH -> new WatchStream(vertx, loop.watches(), shared, openStreams, context, sink);
             case RANGE_STREAM -> new RangeStream(vertx.getOrCreateContext(), shared, context, sink);
             case LEASE_KEEP_ALIVE -> leases.keepAlive(openStreams, context, sink);
             case SNAPSHOT -> maintenance.snapshot(sink);
@@ -349,6 +359,11 @@ public final class MemberBackend implements Backend, AutoCloseable {
     /** Memory held by the responses of heavy reads. */
     public long heavyReadBytes() {
         return readWorkers.responseBytes();
+    }
+
+    /** Responses that are sent in parts. */
+    public LargeResponses largeResponses() {
+        return responses;
     }
 
     /** Refuses further calls and ends all streams. Any thread; may be called again. */

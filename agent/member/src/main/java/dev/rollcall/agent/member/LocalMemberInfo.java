@@ -74,6 +74,11 @@ final class LocalMemberInfo implements MemberInfo {
     }
 
     @Override
+    public boolean hadLeaderWithin(long ms) {
+        return consensus.hadLeaderWithin(ms);
+    }
+
+    @Override
     public long commitIndex() {
         // Read the applied index first: the commit index may grow in between, but never falls below it.
         return Math.max(appliedIndex(), consensus.status().commit());

@@ -3,6 +3,8 @@ package dev.rollcall.agent.etcd.rpc;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.call.PartsReceiver;
+import dev.rollcall.agent.call.ResponseParts;
 import dev.rollcall.agent.grpc.UnaryListener;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
@@ -15,12 +17,13 @@ final class EtcdUnaryCall extends UnaryListener {
     private final EtcdMethod method;
     private final CallContext context;
     private final MeteredCall call;
+    private final PartsReceiver receiver = new PartsReceiver();
 
     EtcdUnaryCall(Backend backend, EtcdMethod method, CallContext context, MeteredCall call) {
         super(call.call());
         this.backend = backend;
         this.method = method;
-        this.context = context;
+        this.context = PartsReceiver.suits(method) ? context.withReceiver(receiver) : context;
         this.call = call;
     }
 
@@ -35,6 +38,13 @@ final class EtcdUnaryCall extends UnaryListener {
     }
 
     private void respond(byte[] response) {
+        ResponseParts parts = receiver.parts();
+        if (parts != null) {
+            call.call().closeAtDeadline();
+            call.beginMessage(parts.size());
+            sendRest(parts, parts.size());
+            return;
+        }
         if (call.call().acceptsResponse(response.length)) {
             call.send(response);
             call.call().close(GrpcStatus.OK);
@@ -45,12 +55,29 @@ final class EtcdUnaryCall extends UnaryListener {
         fail(error.exception());
     }
 
+    /** Asks for each part when the client has read the one before. */
+    private void sendRest(ResponseParts parts, int bytes) {
+        if (bytes == 0) {
+            call.call().close(GrpcStatus.OK);
+        } else if (!receiver.isClosed()) {
+            call.call()
+                    .onWritable(() -> parts.next()
+                            .onComplete(
+                                    part -> {
+                                        call.call().sendPart(part);
+                                        sendRest(parts, bytes - part.length);
+                                    },
+                                    this::fail));
+        }
+    }
+
     private void fail(Throwable cause) {
         CallErrors.close(call.call(), cause, UNREADABLE);
     }
 
     @Override
     public void closed(GrpcStatus status) {
+        receiver.close();
         call.closed(status);
     }
 }

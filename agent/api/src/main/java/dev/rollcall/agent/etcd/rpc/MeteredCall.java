@@ -28,6 +28,11 @@ final class MeteredCall {
         call.send(message);
     }
 
+    void beginMessage(int bytes) {
+        meter.sent(bytes);
+        call.beginMessage(bytes);
+    }
+
     /** The call has ended. */
     void closed(GrpcStatus status) {
         meter.handled(status.code(), System.nanoTime() - startedNanos);

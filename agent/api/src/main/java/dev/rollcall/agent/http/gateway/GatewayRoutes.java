@@ -5,6 +5,8 @@ import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.call.PartsReceiver;
+import dev.rollcall.agent.call.ResponseParts;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.etcd.rpc.EtcdGrpcService;
@@ -15,6 +17,7 @@ import dev.rollcall.agent.grpc.GrpcTimeout;
 import dev.rollcall.agent.http.ClientDisconnect;
 import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.ListResponses;
+import dev.rollcall.agent.http.PartStream;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.net.GrpcStatus;
@@ -123,11 +126,13 @@ public final class GatewayRoutes {
     }
 
     private void call(RoutingContext context, GatewayMethod method, CallContext metadata) {
+        PartsReceiver receiver = new PartsReceiver();
+        CallContext call = PartsReceiver.suits(method.method()) ? metadata.withReceiver(receiver) : metadata;
         bodies.read(
                         context,
-                        body -> decode(context, method, body)
-                                .compose(request -> call(context, method, request, metadata)))
-                .compose(response -> respond(context, method, response))
+                        body -> decode(context, method, body).compose(request -> call(context, method, request, call)))
+                .compose(response -> respond(context, method, response, receiver.parts()))
+                .onComplete(done -> receiver.close())
                 .onFailure(context::fail);
     }
 
@@ -160,7 +165,10 @@ public final class GatewayRoutes {
                 : unary(method.method(), request, metadata);
         return response.onComplete(
                 message -> {
-                    method.meter().sent(message.length);
+                    ResponseParts parts = metadata.receiver() == null
+                            ? null
+                            : metadata.receiver().parts();
+                    method.meter().sent(parts == null ? message.length : parts.size());
                     method.meter().handled(GrpcStatus.OK.code(), System.nanoTime() - startedNanos);
                 },
                 cause -> method.meter()
@@ -212,8 +220,16 @@ public final class GatewayRoutes {
         return response.future();
     }
 
-    private Future<Void> respond(RoutingContext context, GatewayMethod method, byte[] response) {
+    private Future<Void> respond(
+            RoutingContext context, GatewayMethod method, byte[] response, @Nullable ResponseParts parts) {
         context.response().putHeader(HttpHeaders.CONTENT_TYPE, "application/json");
+        if (parts != null) {
+            JsonEncoder json = new JsonEncoder(method.rpc().getOutputType(), parts.size());
+            return PartStream.send(context, () -> false, stream -> {
+                Future<?> input = json.needsInput() ? parts.next().onSuccess(json::add) : Future.succeededFuture();
+                return input.compose(added -> stream.write(json.next(), !json.hasNext()));
+            });
+        }
         JsonEncoder json = new JsonEncoder(method.rpc().getOutputType(), response);
         if (responses.send(context, json, response.length)) {
             return Future.succeededFuture();

@@ -16,6 +16,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
+import java.util.Base64;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.NoSuchElementException;
@@ -24,14 +25,32 @@ import org.jspecify.annotations.Nullable;
 /**
  * Translates an encoded protobuf message into the proto3 JSON that etcd returns, in parts. Neither the objects of the
  * message nor the complete JSON are in memory. Relies on the order that all protobuf libraries write: the elements of a list
- * follow each other.
+ * follow each other. A message that arrives in parts must have no strings, which holds for responses with keys.
  */
 final class JsonEncoder implements Iterator<Buffer> {
     private static final int PART_BYTES = 64 << 10;
     private static final JsonFactory FACTORY =
             JsonFactory.builder().disable(JsonWriteFeature.WRITE_HEX_UPPER_CASE).build();
 
-    private final CodedInputStream message;
+    /** A tag with a number or a length. */
+    private static final int FIELD_HEAD_BYTES = 15;
+
+    /** Bytes of a value that are translated in one step; a multiple of three, so that Base64 adds no padding. */
+    private static final int SLICE_BYTES = 24 << 10;
+
+    private final int size;
+
+    /** The part of the message that has arrived, and its offset in the message. */
+    private CodedInputStream message = CodedInputStream.newInstance(new byte[0]);
+
+    private int offset;
+    private int received;
+
+    /** Untranslated bytes of a long value that has begun, and whether its field is unknown. */
+    private int valueLeft;
+
+    private boolean skipping;
+
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private final JsonGenerator json;
     private final Deque<Level> open = new ArrayDeque<>();
@@ -39,25 +58,58 @@ final class JsonEncoder implements Iterator<Buffer> {
     /** A message that has begun. */
     private static final class Level {
         final Descriptor type;
-        final int outerLimit;
+        final int end;
         /** List that has begun. */
         @Nullable
         FieldDescriptor list;
 
-        Level(Descriptor type, int outerLimit) {
+        Level(Descriptor type, int end) {
             this.type = type;
-            this.outerLimit = outerLimit;
+            this.end = end;
         }
     }
 
     JsonEncoder(Descriptor type, byte[] message) {
+        this(type, message.length);
+        add(message);
+    }
+
+    /** Creates an encoder for a message of this size, whose bytes follow with {@link #add}. */
+    JsonEncoder(Descriptor type, int size) {
+        this.size = size;
         try {
-            this.message = CodedInputStream.newInstance(message);
             this.json = FACTORY.createGenerator(out);
-            begin(type, message.length);
+            begin(type, size);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Whether {@link #next} cannot go on without the next bytes of the message. */
+    boolean needsInput() {
+        return received < size && received - position() < FIELD_HEAD_BYTES;
+    }
+
+    /** Adds the next bytes of the message. */
+    void add(byte[] part) {
+        int from = position();
+        byte[] bytes = part;
+        if (from < received) {
+            bytes = new byte[received - from + part.length];
+            try {
+                System.arraycopy(message.readRawBytes(received - from), 0, bytes, 0, received - from);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            System.arraycopy(part, 0, bytes, received - from, part.length);
+        }
+        message = CodedInputStream.newInstance(bytes);
+        offset = from;
+        received += part.length;
+    }
+
+    private int position() {
+        return offset + message.getTotalBytesRead();
     }
 
     /** Returns a response of a stream as a line. */
@@ -110,8 +162,12 @@ final class JsonEncoder implements Iterator<Buffer> {
         }
         out.reset();
         try {
-            while (!open.isEmpty() && out.size() < PART_BYTES) {
-                step(open.getLast());
+            while (!open.isEmpty() && out.size() < PART_BYTES && !needsInput()) {
+                if (valueLeft > 0) {
+                    continueValue();
+                } else {
+                    step(open.getLast());
+                }
             }
             json.flush();
         } catch (IOException e) {
@@ -121,16 +177,16 @@ final class JsonEncoder implements Iterator<Buffer> {
     }
 
     private void begin(Descriptor type, int bytes) throws IOException {
-        open.add(new Level(type, message.pushLimit(bytes)));
+        open.add(new Level(type, position() + bytes));
         json.writeStartObject();
     }
 
     /** Writes the next field or element, or the end of the message. */
     private void step(Level level) throws IOException {
-        int tag = message.readTag();
+        int tag = position() < level.end ? message.readTag() : 0;
         FieldDescriptor field = tag == 0 ? null : level.type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
         if (tag != 0 && field == null) {
-            message.skipField(tag); // of a later version
+            skip(tag); // of a later version
             return;
         }
         if (level.list != null && level.list != field) {
@@ -139,7 +195,6 @@ final class JsonEncoder implements Iterator<Buffer> {
         }
         if (field == null) {
             json.writeEndObject();
-            message.popLimit(level.outerLimit);
             open.removeLast();
             return;
         }
@@ -153,10 +208,43 @@ final class JsonEncoder implements Iterator<Buffer> {
         writeValue(field);
     }
 
+    private void skip(int tag) throws IOException {
+        if (WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
+            valueLeft = message.readRawVarint32();
+            skipping = true;
+        } else {
+            message.skipField(tag);
+        }
+    }
+
+    private void beginValue(int bytes) throws IOException {
+        if (bytes <= Math.min(SLICE_BYTES, received - position())) {
+            json.writeBinary(message.readRawBytes(bytes));
+        } else {
+            json.writeRawValue("\"");
+            json.flush();
+            valueLeft = bytes;
+            skipping = false;
+        }
+    }
+
+    private void continueValue() throws IOException {
+        int available = Math.min(SLICE_BYTES, received - position());
+        // A message that ends too early fails below.
+        byte[] slice = message.readRawBytes(valueLeft <= available ? valueLeft : Math.max(3, available / 3 * 3));
+        valueLeft -= slice.length;
+        if (!skipping) {
+            out.writeBytes(Base64.getEncoder().encode(slice));
+            if (valueLeft == 0) {
+                out.write('"');
+            }
+        }
+    }
+
     private void writeValue(FieldDescriptor field) throws IOException {
         switch (field.getType()) {
             case MESSAGE -> begin(field.getMessageType(), message.readRawVarint32());
-            case BYTES -> json.writeBinary(message.readByteArray());
+            case BYTES -> beginValue(message.readRawVarint32());
             case STRING -> json.writeString(message.readString());
             case BOOL -> json.writeBoolean(message.readBool());
             case INT64 -> json.writeString(Long.toString(message.readInt64()));

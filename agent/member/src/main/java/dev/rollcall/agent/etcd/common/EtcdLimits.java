@@ -46,6 +46,14 @@ public record EtcdLimits(
         public static final Watch DEFAULT = new Watch(600_000, 2 * MIB, 1_000, 100_000);
     }
 
+    /**
+     * Time without a leader during which new streams that require one are still accepted. {@link #leaderlessMs} is three
+     * election timeouts, as in etcd, whose followers need up to two to notice that the leader is gone.
+     */
+    public long electionGraceMs() {
+        return leaderlessMs / 3 * 2;
+    }
+
     /** Time limit in milliseconds of a call with this deadline, 0 for none. */
     public long timeoutMs(long callerTimeoutMs) {
         return callerTimeoutMs > 0 ? Math.min(callerTimeoutMs, requestTimeoutMs) : requestTimeoutMs;

@@ -46,6 +46,11 @@ public final class ReadWorkers {
         return budget.takenBytes();
     }
 
+    /** Runs the next step of a read that has begun, which is never refused. The caller limits their number. */
+    <T> Future<T> resume(Callable<T> step) {
+        return threads.executeBlocking(step, false);
+    }
+
     /**
      * Runs a read. Completes on the caller's event loop. Fails with {@code TOO_MANY_REQUESTS} if the read was not
      * started.

@@ -11,7 +11,8 @@ public record SharedComponents(
         Access access,
         Writes writes,
         Quota quota,
-        ReadWorkers workers) {
+        ReadWorkers workers,
+        LargeResponses responses) {
     /** Time limit of a call in milliseconds. */
     public long timeoutMs(CallContext context) {
         return limits.timeoutMs(context.timeoutMs());

@@ -6,10 +6,14 @@ import dev.rollcall.agent.member.api.Proposer;
 import dev.rollcall.agent.member.api.RequestTimes;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.ResponseHeader;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.apply.CommandResult;
 import dev.rollcall.storage.auth.Principal;
+import dev.rollcall.storage.mvcc.DeferredResponse;
+import dev.rollcall.storage.mvcc.ResponseEncoder;
 import io.vertx.core.Future;
+import java.util.Objects;
 
 /** Proposes writes and encodes their responses. Checks the apply backlog and the size of the request first. */
 public final class Writes {
@@ -22,8 +26,17 @@ public final class Writes {
     private final ResponseHeaders headers;
     private final EtcdLimits limits;
     private final RequestTimes times;
+    private final LargeResponses responses;
+    private final StoreViews store;
 
-    public Writes(MemberComponents parts, Access access, ResponseHeaders headers, EtcdLimits limits) {
+    public Writes(
+            MemberComponents parts,
+            Access access,
+            ResponseHeaders headers,
+            EtcdLimits limits,
+            LargeResponses responses) {
+        this.responses = responses;
+        this.store = parts.store();
         this.access = access;
         this.proposer = parts.proposer();
         this.info = parts.info();
@@ -34,7 +47,30 @@ public final class Writes {
 
     /** Proposes a write. Completes with the response of the state machine and the store's revision. */
     public Future<byte[]> write(CommandKind kind, byte[] body, CallContext context) {
-        return propose(kind, body, context).map(outcome -> response(outcome, outcome.revision()));
+        return propose(kind, body, context).compose(outcome -> {
+            DeferredResponse deferred = outcome.deferred();
+            return deferred == null || context.receiver() == null
+                    ? Future.succeededFuture(response(outcome, outcome.revision()))
+                    : read(deferred, Objects.requireNonNull(outcome.error()), context);
+        });
+    }
+
+    /**
+     * Reads a response from the store, because the apply thread had no memory for it.
+     *
+     * @param applied replaces any error, because only it tells the client that the write has taken effect
+     */
+    private Future<byte[]> read(DeferredResponse deferred, EtcdException applied, CallContext context) {
+        ResponseHeader header = headers.at(deferred.revision());
+        return responses
+                .read(context, growth -> {
+                    ResponseEncoder encoder = store.kv().open(deferred, header, growth);
+                    if (encoder == null) {
+                        throw applied;
+                    }
+                    return encoder;
+                })
+                .recover(cause -> Future.failedFuture(applied));
     }
 
     /** Proposes a change of the cluster. The response has no revision. */

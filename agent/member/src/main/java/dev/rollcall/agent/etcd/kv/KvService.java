@@ -19,9 +19,11 @@ import dev.rollcall.storage.api.ResponseHeader;
 import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.apply.RequestChecks;
+import dev.rollcall.storage.mvcc.DeferredResponse;
 import dev.rollcall.storage.mvcc.KvStore;
 import dev.rollcall.storage.mvcc.RangeResult;
 import dev.rollcall.storage.mvcc.ReadTxnResult;
+import dev.rollcall.storage.mvcc.ResponseEncoder;
 import dev.rollcall.storage.mvcc.ResponseSizeCheck;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -67,7 +69,7 @@ public final class KvService {
     }
 
     private Future<byte[]> permittedRead(RangeRequest request, CallContext context) {
-        return shared.access().read(context, user -> user.check(request), () -> read(request));
+        return shared.access().read(context, user -> user.check(request), () -> read(request, context));
     }
 
     private Future<byte[]> measure(boolean transaction, Supplier<Future<byte[]>> request) {
@@ -81,26 +83,27 @@ public final class KvService {
         return response.onComplete(ended -> times.read(transaction, ended.succeeded(), System.nanoTime() - began));
     }
 
-    private Future<byte[]> read(RangeRequest request) {
-        RangeResult result = readMeasured(request, null);
+    private Future<byte[]> read(RangeRequest request, CallContext context) {
+        KvStore kv = store.kv();
+        RangeResult result = readMeasured(() -> kv.rangeIfLight(request));
         return result != null
                 ? Future.succeededFuture(response(request, result))
-                : shared.workers()
-                        .run(growth -> response(request, Objects.requireNonNull(readMeasured(request, growth))));
+                : shared.responses()
+                        .read(
+                                context,
+                                growth -> Objects.requireNonNull(
+                                        readMeasured(() -> open(request, () -> kv.defer(request), growth))));
     }
 
     /**
      * Reads a range and reports the duration.
      *
-     * @param growth null on an event loop
-     * @return null if the range is too large for an event loop and must be read by a worker
+     * @param read returns null if the range is too large for an event loop and must be read by a worker
      */
-    private @Nullable RangeResult readMeasured(RangeRequest request, @Nullable ResponseSizeCheck growth) {
+    private <T> @Nullable T readMeasured(Supplier<@Nullable T> read) {
         long began = System.nanoTime();
         try {
-            RangeResult result = growth == null
-                    ? store.kv().rangeIfLight(request)
-                    : store.kv().range(request, growth);
+            T result = read.get();
             if (result != null) {
                 times.range(true, System.nanoTime() - began);
             }
@@ -108,6 +111,17 @@ public final class KvService {
         } catch (EtcdException e) {
             times.range(false, System.nanoTime() - began);
             throw e;
+        }
+    }
+
+    /** Repeats a read whose revision was compacted before it was pinned. It fails then if the client has named it. */
+    private ResponseEncoder open(Message request, Supplier<DeferredResponse> read, ResponseSizeCheck growth) {
+        while (true) {
+            DeferredResponse response = read.get();
+            ResponseEncoder encoder = store.kv().open(response, header(request, response.revision()), growth);
+            if (encoder != null) {
+                return encoder;
+            }
         }
     }
 
@@ -142,15 +156,15 @@ public final class KvService {
     }
 
     private Future<byte[]> permittedRead(TxnRequest request, CallContext context) {
-        return shared.access().read(context, user -> user.check(request), () -> read(request));
+        return shared.access().read(context, user -> user.check(request), () -> read(request, context));
     }
 
-    private Future<byte[]> read(TxnRequest request) {
+    private Future<byte[]> read(TxnRequest request, CallContext context) {
         KvStore kv = store.kv();
         ReadTxnResult result = kv.readTxnIfLight(request);
         return result != null
                 ? Future.succeededFuture(response(request, result))
-                : shared.workers().run(growth -> response(request, kv.readTxn(request, growth)));
+                : shared.responses().read(context, growth -> open(request, () -> kv.defer(request), growth));
     }
 
     private byte[] response(TxnRequest request, ReadTxnResult result) {

@@ -5,6 +5,7 @@ import dev.rollcall.agent.base.Failures;
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.StreamSink;
+import dev.rollcall.agent.etcd.common.ReadBudget;
 import dev.rollcall.agent.etcd.common.ServedStream;
 import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.agent.etcd.common.StoreViews;
@@ -134,7 +135,11 @@ public final class RangeStream extends ServedStream {
             if (done.succeeded()) {
                 step.accept(done.result());
             } else {
-                end(Failures.asEtcd(done.cause()));
+                EtcdException error = Failures.asEtcd(done.cause());
+                if (ReadBudget.isTooLarge(error)) {
+                    shared.responses().report(context, "a call of RangeStream", error.text());
+                }
+                end(error);
             }
         });
     }

@@ -6,9 +6,11 @@ import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.etcd.common.Access;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
+import dev.rollcall.agent.etcd.common.LargeResponses;
 import dev.rollcall.agent.etcd.common.OpenStreams;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.ServedStream;
+import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.agent.member.api.ReadIndex;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
@@ -64,6 +66,7 @@ public final class WatchStream extends ServedStream {
     private final EtcdLimits limits;
     private final OpenStreams openStreams;
     private final Access access;
+    private final LargeResponses responses;
     private final CallContext context;
     /** Auth store for which the access of all watchers was checked. */
     private AuthState checked;
@@ -78,22 +81,20 @@ public final class WatchStream extends ServedStream {
     public WatchStream(
             Vertx vertx,
             WatchHub hub,
-            ResponseHeaders headers,
-            ReadIndex readIndex,
-            EtcdLimits limits,
+            SharedComponents shared,
             OpenStreams openStreams,
-            Access access,
             CallContext context,
             StreamSink sink) {
         super(sink);
-        this.access = access;
+        this.access = shared.access();
+        this.responses = shared.responses();
         this.context = context;
         this.checked = access.state();
-        this.readIndex = readIndex;
+        this.readIndex = shared.member().readIndex();
         this.vertx = vertx;
         this.hub = hub;
-        this.headers = headers;
-        this.limits = limits;
+        this.headers = shared.headers();
+        this.limits = shared.limits();
         this.openStreams = openStreams;
         openStreams.watchStreams.increment();
         hub.opened(this);
@@ -267,6 +268,7 @@ public final class WatchStream extends ServedStream {
         if (watchers.remove(watcher.id()) != null) {
             unregister(watcher);
         }
+        responses.report(context, "a watch", TOO_LARGE);
         sendControl(response(hub.published(), watcher.id()).setCanceled(true).setCancelReason(TOO_LARGE));
     }
 

@@ -19,6 +19,11 @@ public interface MemberInfo {
     /** Term, leader and role, read together. */
     SoftState soft();
 
+    /** Whether this member knew a leader within this time. */
+    default boolean hadLeaderWithin(long ms) {
+        return soft().leader() != 0;
+    }
+
     long commitIndex();
 
     long appliedIndex();

@@ -21,6 +21,7 @@ import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -72,7 +73,11 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
     private int ticks;
 
     private boolean coarse;
-    private long lastLeader;
+    private volatile long lastLeader;
+
+    /** When the leader last changed, or was lost. */
+    private volatile @Nullable Long leaderChangedNanos;
+
     /** Number of installed snapshots. Reports of the apply thread from before the last one are ignored. */
     private int generation;
 
@@ -110,6 +115,15 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
      */
     public void adaptTo(int heartbeatMs) {
         coarse = heartbeatMs * 1_000_000L >= 2 * TICKS_PER_TIMER * TICK_NANOS;
+    }
+
+    /** Whether this member knew a leader within this time. Any thread. */
+    public boolean hadLeaderWithin(long ms) {
+        if (lastLeader != 0) {
+            return true;
+        }
+        Long lostNanos = leaderChangedNanos;
+        return lostNanos != null && System.nanoTime() - lostNanos < TimeUnit.MILLISECONDS.toNanos(ms);
     }
 
     public void start() {
@@ -264,6 +278,7 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
         if (now != null) {
             changed = null;
             if (now.leader() != lastLeader) {
+                leaderChangedNanos = System.nanoTime();
                 lastLeader = now.leader();
                 events.leaderChanged(now);
             }
