@@ -11,10 +11,15 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Converts check definitions of Consul clients, with Consul's default values. */
-final class CheckBody {
+public final class CheckBody {
+    /** The fields of the types of checks that are not supported. */
+    public static final List<String> OTHER_TYPES =
+            List.of("Script", "UDP", "H2PING", "OSService", "AliasNode", "AliasService", "ProxyHTTP", "ProxyGRPC");
+
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration SCRIPT_TIMEOUT = Duration.ofSeconds(30);
     private static final List<String> TYPES = List.of("HTTP", "TCP", "GRPC", "ScriptArgs", "Args", "TTL");
@@ -28,18 +33,8 @@ final class CheckBody {
      * @param defaultName name for a check without one
      * @throws InvalidServiceException if the definition is invalid or has an unsupported type
      */
-    static CheckDefinition parse(JsonBody body, String defaultId, String defaultName) {
-        body.refuse(
-                "use TTL, HTTP, TCP, GRPC or Args",
-                "Script",
-                "UDP",
-                "H2PING",
-                "DockerContainerID",
-                "OSService",
-                "AliasNode",
-                "AliasService",
-                "ProxyHTTP",
-                "ProxyGRPC");
+    public static CheckDefinition parse(JsonBody body, String defaultId, String defaultName) {
+        body.refuse("use TTL, HTTP, TCP, GRPC or Args", OTHER_TYPES.toArray(new String[0]));
         body.refuseScopes();
         CheckAction action = action(body);
         CheckDefinition.Builder check = CheckDefinition.of(action)
@@ -108,6 +103,11 @@ final class CheckBody {
             throw new InvalidServiceException(
                     "Invalid check: " + String.join(" and ", types) + " cannot be combined: use a check for each");
         }
+        String container = body.text("DockerContainerID");
+        if (!container.isEmpty() && (container.startsWith("-") || !(body.isSet("Args") || body.isSet("ScriptArgs")))) {
+            throw new InvalidServiceException(
+                    "Invalid check: DockerContainerID needs the name of a container, and Args");
+        }
         if (!body.text("HTTP").isEmpty()) {
             String url = body.text("HTTP");
             String method = body.text("Method").isEmpty() ? "GET" : body.text("Method");
@@ -127,6 +127,10 @@ final class CheckBody {
             return CheckAction.grpc(body.text("GRPC"), tls(body, body.flag("GRPCUseTLS")));
         }
         List<String> args = body.isSet("ScriptArgs") ? body.texts("ScriptArgs") : body.texts("Args");
+        if (!container.isEmpty()) {
+            return new CheckAction.Command(Stream.concat(Stream.of("docker", "exec", container), args.stream())
+                    .toList());
+        }
         if (!args.isEmpty()) {
             return new CheckAction.Command(args);
         }

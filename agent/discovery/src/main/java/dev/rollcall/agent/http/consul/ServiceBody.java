@@ -6,15 +6,19 @@ import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Converts service definitions of Consul clients. */
-final class ServiceBody {
+public final class ServiceBody {
     private static final int MAX_NAME = 512;
     private static final int MAX_WEIGHT = 65_535;
+    private static final int MAX_PORT = 65_535;
 
     private ServiceBody() {}
 
@@ -25,7 +29,7 @@ final class ServiceBody {
      * @param agent name of this agent
      * @throws InvalidServiceException if the definition is invalid or needs a part of Consul that is not supported
      */
-    static ServiceDefinition parse(JsonBody body, String agent) {
+    public static ServiceDefinition parse(JsonBody body, String agent) {
         String name = body.text("Name").isEmpty() ? body.text("Service") : body.text("Name");
         if (name.isEmpty()) {
             throw new InvalidServiceException("Missing service name");
@@ -39,7 +43,7 @@ final class ServiceBody {
         ServiceDefinition.Builder service = ServiceDefinition.named(DerivedLabel.of(name))
                 .id(DerivedLabel.ofInstance(id, agent))
                 .address(body.text("Address").isEmpty() ? null : body.text("Address"))
-                .port(body.number("Port"))
+                .port(port(body))
                 .zone(new JsonBody(body.object("Locality")).text("Zone"))
                 .withoutPortCheck()
                 .consul(attributes(body, name, id));
@@ -60,7 +64,7 @@ final class ServiceBody {
         }
         List<CheckDefinition> parsed = new ArrayList<>();
         for (int number = 1; number <= checks.size(); number++) {
-            String defaultId = "service:" + id + (checks.size() == 1 ? "" : ":" + number);
+            String defaultId = checkId(id, number, checks.size());
             parsed.add(CheckBody.parse(checks.get(number - 1), defaultId, Check.defaultName(name)));
         }
         // Consul's API has no word for starting, which the process of rollcall run is until its checks pass.
@@ -76,6 +80,11 @@ final class ServiceBody {
         return service.build();
     }
 
+    /** Returns the default id of a check of a service, counted from 1. */
+    public static String checkId(String serviceId, int number, int checks) {
+        return "service:" + serviceId + (checks == 1 ? "" : ":" + number);
+    }
+
     private static void refuseUnsupported(JsonBody body) {
         JsonBody connect = new JsonBody(body.object("Connect"));
         // An empty SidecarService requests a proxy with default settings.
@@ -86,10 +95,47 @@ final class ServiceBody {
             throw new InvalidServiceException(
                     "Invalid service: Consul's service mesh is not supported: leave out Kind, Connect and Proxy");
         }
-        body.refuse("use Port, with one service for each port", "Ports");
-        body.refuse("use Address and Port", "SocketPath");
         body.refuse("leave it out", "PeerName");
         body.refuseScopes();
+    }
+
+    /** Returns the port of the instance, which is the default one of several. */
+    private static int port(JsonBody body) {
+        int port = body.number("Port");
+        List<JsonBody> ports = body.objects("Ports");
+        if (body.isSet("SocketPath") && (port != 0 || !ports.isEmpty() || body.isSet("Address"))) {
+            throw new InvalidServiceException(
+                    "Invalid service: SocketPath cannot be combined with an address or a port");
+        }
+        if (ports.isEmpty()) {
+            return port;
+        }
+        List<JsonBody> defaults =
+                ports.stream().filter(each -> each.flag("Default")).toList();
+        if (defaults.size() != 1) {
+            throw new InvalidServiceException("Invalid Ports: mark exactly one as Default");
+        }
+        // A service that a client has read has both.
+        if (port != 0 && port != defaults.get(0).number("Port")) {
+            throw new InvalidServiceException("Invalid service: Port and Ports cannot be combined");
+        }
+        return defaults.get(0).number("Port");
+    }
+
+    private static JsonArray ports(List<JsonBody> given) {
+        JsonArray ports = new JsonArray();
+        Set<String> names = new HashSet<>();
+        for (JsonBody port : given) {
+            String name = port.text("Name");
+            int number = port.number("Port");
+            if (name.isBlank() || !names.add(name) || number < 1 || number > MAX_PORT) {
+                throw new InvalidServiceException(
+                        "Invalid Ports: each needs its own Name, and a Port of 1 to " + MAX_PORT);
+            }
+            ports.add(JsonObject.of("Name", name, "Port", number, "Default", port.flag("Default")));
+            port.refuseUnread();
+        }
+        return ports;
     }
 
     /** Returns the weights as Consul reports them; null if they are not set. */
@@ -124,6 +170,12 @@ final class ServiceBody {
         locality.refuseUnread();
         if (!region.isEmpty()) {
             attributes.put(Attributes.REGION, region);
+        }
+        if (body.isSet("SocketPath")) {
+            attributes.put(Attributes.SOCKET_PATH, body.text("SocketPath"));
+        }
+        if (body.isSet("Ports")) {
+            attributes.put(Attributes.PORTS, ports(body.objects("Ports")));
         }
         if (body.flag("EnableTagOverride")) {
             attributes.put(Attributes.ENABLE_TAG_OVERRIDE, true);

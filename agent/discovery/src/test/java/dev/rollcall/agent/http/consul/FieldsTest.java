@@ -90,8 +90,9 @@ class FieldsTest {
             'Connect':{'Native':true}                | service mesh
             'Connect':{'SidecarService':{}}          | service mesh
             'Proxy':{'DestinationServiceName':'a'}   | service mesh
-            'Ports':[{'Name':'http','Port':80}]      | Ports is not supported
-            'SocketPath':'/run/a'                    | SocketPath is not supported
+            'Ports':[{'Name':'http','Port':80}]      | exactly one as Default
+            'Ports':[{'Port':80,'Default':true}]     | its own Name
+            'SocketPath':'/run/a','Port':80          | cannot be combined
             'PeerName':'p'                           | PeerName is not supported
             'Namespace':'team'                       | Namespace is not supported
             'Partition':'p'                          | Partition is not supported
@@ -139,7 +140,8 @@ class FieldsTest {
             TTL  | 'Script':'true'                         | Script is not supported
             TTL  | 'UDP':'127.0.0.1:1'                     | UDP is not supported
             TTL  | 'H2PING':'127.0.0.1:1'                  | H2PING is not supported
-            Args | 'DockerContainerID':'a'                 | DockerContainerID is not supported
+            Args | 'DockerContainerID':'-a'                | the name of a container
+            TTL  | 'DockerContainerID':'a'                 | and Args
             TTL  | 'OSService':'a'                         | OSService is not supported
             TTL  | 'AliasNode':'a'                         | AliasNode is not supported
             TTL  | 'AliasService':'a'                      | AliasService is not supported
