@@ -10,6 +10,7 @@ import dev.rollcall.agent.catalog.VoterClient;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfiguredRole;
+import dev.rollcall.agent.consul.NodeChecks;
 import dev.rollcall.agent.dns.DnsServer;
 import dev.rollcall.agent.grpc.CallHandler;
 import dev.rollcall.agent.grpc.ServiceRegistry;
@@ -165,6 +166,7 @@ final class Discovery {
                 users.consul(),
                 registry.table(),
                 catalog,
+                new NodeChecks(operations.nodes(), self),
                 agentId,
                 datacenter,
                 blockingQueries,

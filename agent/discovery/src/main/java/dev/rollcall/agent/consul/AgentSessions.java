@@ -49,6 +49,7 @@ public final class AgentSessions {
     private final SessionUsers users;
     private final Lookup lookup;
     private final Catalog catalog;
+    private final NodeChecks nodes;
     private final String node;
     private final Map<String, Tracked> sessions = new ConcurrentHashMap<>();
     private final AtomicInteger units = new AtomicInteger();
@@ -61,12 +62,14 @@ public final class AgentSessions {
      * @param own the users of this agent
      * @param node name of this agent
      */
-    public AgentSessions(Vertx vertx, List<EtcdClient> own, Lookup lookup, Catalog catalog, String node) {
+    public AgentSessions(
+            Vertx vertx, List<EtcdClient> own, Lookup lookup, Catalog catalog, NodeChecks nodes, String node) {
         this.vertx = vertx;
         this.loop = new ContextLoop(vertx.getOrCreateContext());
         this.users = new SessionUsers(vertx, own);
         this.lookup = lookup;
         this.catalog = catalog;
+        this.nodes = nodes;
         this.node = node;
         this.timer = vertx.setPeriodic(1, REVIEW_MS, tick -> review());
     }
@@ -77,7 +80,7 @@ public final class AgentSessions {
     }
 
     private boolean isRenewed(Session session) {
-        return session.isBoundToAgent() && session.isOf(node);
+        return session.isBoundToAgent() && session.isKeptBy(node);
     }
 
     private static int units(Session session) {
@@ -106,7 +109,14 @@ public final class AgentSessions {
         return lookup.isStale()
                 ? Future.failedFuture(new RefusedOperation(
                         RefusedOperation.Kind.BUSY, "this agent has not loaded the health checks yet: try again"))
-                : catalog.withInstancesOf(session.node()).map(services -> SessionChecks.of(session, services));
+                : catalog.withInstancesOf(session.node()).compose(services -> checks(session, services));
+    }
+
+    private Future<SessionChecks.State> checks(Session session, List<ServiceView> services) {
+        SessionChecks.State state = SessionChecks.of(session, services, List.of());
+        return state.ofNode()
+                ? nodes.of(session.node()).map(ofNode -> SessionChecks.of(session, services, ofNode))
+                : Future.succeededFuture(state);
     }
 
     /** Fails if no user of this agent may renew or end a session, whose creator has a token that will expire. */
@@ -168,7 +178,8 @@ public final class AgentSessions {
                             client -> new RangePages(client, KeyRange.prefix(StoreKeys.SESSIONS), false, false)
                                     .forEach(page -> page.stream()
                                             .map(Session::decode)
-                                            .filter(session -> session != null && session.isOf(node))
+                                            .filter(session ->
+                                                    session != null && (session.isOf(node) || session.isKeptBy(node)))
                                             .forEach(this::adopt)))
                     // Most agents lack the permission for good, and each attempt would count as a refusal.
                     .onFailure(cause -> loading.set(EtcdError.PERMISSION_DENIED.matches(cause)))
@@ -188,6 +199,9 @@ public final class AgentSessions {
         private final List<Subscription> subscriptions = new ArrayList<>();
         private @Nullable LeaseKeeper keeper;
         private int graceReviews;
+        /** Null unless the session has checks of the node. */
+        private @Nullable Runnable checkNode;
+
         private boolean failed;
         private boolean closed;
 
@@ -256,20 +270,26 @@ public final class AgentSessions {
                 state.services()
                         .forEach(name -> subscriptions.add(
                                 lookup.observe(name, (view, reset) -> changed(view, state.services()))));
+                if (state.ofNode()) {
+                    Runnable check = () -> changed(null, state.services());
+                    subscriptions.add(nodes.list().subscribe(check));
+                    checkNode = check;
+                    check.run();
+                }
             } else if (state.conclusive() || graceReviews-- <= 0) {
                 fail(state.failure());
             }
         }
 
-        /** @param view as delivered, because the check may pass again in the current snapshot */
-        private void changed(ServiceView view, Set<String> services) {
+        /** @param view as delivered, because the check may pass again in the current snapshot; null for the node */
+        private void changed(@Nullable ServiceView view, Set<String> services) {
             List<Future<ServiceView>> views = services.stream()
-                    .map(name -> name.equals(view.name())
+                    .map(name -> view != null && name.equals(view.name())
                             ? Future.succeededFuture(view)
                             : lookup.inspect(name).map(Lookup.Found::view))
                     .toList();
-            Future.all(views).onSuccess(all -> {
-                String failure = SessionChecks.of(session, all.list()).failure();
+            Future.all(views).compose(all -> checks(session, all.list())).onSuccess(state -> {
+                String failure = state.failure();
                 if (failure != null) {
                     fail(failure);
                 }
@@ -300,6 +320,10 @@ public final class AgentSessions {
                 var unused = end();
             }
             observe();
+            if (poll && checkNode != null && !closed) {
+                // The list of nodes is followed only while it is read.
+                checkNode.run();
+            }
             if (!poll || (keeper != null && !failed)) {
                 return;
             }

@@ -28,6 +28,9 @@ public record Session(String id, long lease, long createIndex, JsonObject defini
 
     private static final String LOCK_DELAY_LEASE = "LockDelayLease";
 
+    /** Names the agent that renews a session without a TTL, if that is not the agent of its node. */
+    static final String KEEPER = "Agent";
+
     /** Decodes a record; returns null for a record that no agent has written. */
     public static @Nullable Session decode(KeyValue record) {
         try {
@@ -57,7 +60,9 @@ public record Session(String id, long lease, long createIndex, JsonObject defini
 
     /** Returns the session as in Consul's responses. */
     public JsonObject toJson() {
-        return definition.copy().put("CreateIndex", createIndex).put("ModifyIndex", createIndex);
+        JsonObject json = definition.copy();
+        json.remove(KEEPER);
+        return json.put("CreateIndex", createIndex).put("ModifyIndex", createIndex);
     }
 
     String node() {
@@ -66,6 +71,15 @@ public record Session(String id, long lease, long createIndex, JsonObject defini
 
     boolean isOf(String nodeName) {
         return node().equalsIgnoreCase(nodeName);
+    }
+
+    /** Whether this agent renews the session, if it {@link #isBoundToAgent}. */
+    boolean isKeptBy(String agent) {
+        return definition.getValue(KEEPER) instanceof String keeper ? keeper.equalsIgnoreCase(agent) : isOf(agent);
+    }
+
+    boolean hasAgentCheck() {
+        return checks().anyMatch(AGENT_CHECK::equalsIgnoreCase);
     }
 
     /** Whether the end of the session deletes the keys that it has locked, instead of unlocking them. */
@@ -78,7 +92,7 @@ public record Session(String id, long lease, long createIndex, JsonObject defini
         return "".equals(definition.getValue("TTL", "")) && checks().findAny().isPresent();
     }
 
-    /** Returns the ids of the checks of services whose failure ends the session. */
+    /** Returns the ids of the checks of services and of the node whose failure ends the session. */
     List<String> serviceChecks() {
         return checks().filter(id -> !id.equalsIgnoreCase(AGENT_CHECK)).toList();
     }

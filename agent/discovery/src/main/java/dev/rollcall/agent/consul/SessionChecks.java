@@ -2,6 +2,7 @@ package dev.rollcall.agent.consul;
 
 import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.table.ServiceView;
 import java.util.HashSet;
@@ -10,7 +11,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the health checks of a session in the records of its node's instances. */
+/** Finds the health checks of a session in the records of its node's instances, and of the node itself. */
 final class SessionChecks {
     private SessionChecks() {}
 
@@ -18,13 +19,15 @@ final class SessionChecks {
      * The state of the checks of a session.
      *
      * @param services names of the services that have the checks
+     * @param ofNode whether a check is none of a service
      * @param failure Consul's text for the first check that is missing or critical; null if there is none
      * @param conclusive false if a check is missing or has no result yet, which a restart of its agent can cause
      */
-    record State(Set<String> services, @Nullable String failure, boolean conclusive) {}
+    record State(
+            Set<String> services, boolean ofNode, @Nullable String failure, boolean conclusive) {}
 
-    /** Searches these services. A warning is no failure, and neither is maintenance mode. */
-    static State of(Session session, List<ServiceView> services) {
+    /** Searches these services, then these checks of the node. A warning is no failure, and neither is maintenance mode. */
+    static State of(Session session, List<ServiceView> services, List<NodeState.Check> nodeChecks) {
         Set<String> missing = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
         missing.addAll(session.serviceChecks());
         Set<String> found = new HashSet<>();
@@ -39,20 +42,28 @@ final class SessionChecks {
                     if (missing.remove(check.id())) {
                         found.add(service.name());
                         if (!check.status().getsTraffic()) {
-                            return new State(
-                                    found,
-                                    "Check '" + check.id() + "' is in critical state",
-                                    check.status() == Status.CRITICAL);
+                            return critical(check.id(), check.status());
                         }
                     }
                 }
             }
         }
+        boolean ofNode = !missing.isEmpty();
+        for (NodeState.Check check : nodeChecks) {
+            if (missing.remove(check.id()) && !check.status().getsTraffic()) {
+                return critical(check.id(), check.status());
+            }
+        }
         return new State(
                 found,
+                ofNode,
                 missing.isEmpty()
                         ? null
                         : "Missing check '" + missing.iterator().next() + "' registration",
                 missing.isEmpty());
+    }
+
+    private static State critical(String id, Status status) {
+        return new State(Set.of(), false, "Check '" + id + "' is in critical state", status == Status.CRITICAL);
     }
 }

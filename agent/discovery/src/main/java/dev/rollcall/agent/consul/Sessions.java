@@ -63,9 +63,13 @@ public final class Sessions {
         SessionRequest request = SessionRequest.parse(body, id, node);
         Session draft = new Session(id, 0, 0, request.definition(), 0);
         if (draft.isBoundToAgent() && !draft.isOf(node)) {
-            throw new RefusedOperation(
-                    RefusedOperation.Kind.INVALID,
-                    "A session without a TTL can only be created on the agent of its node: add a TTL, or leave out Node");
+            if (draft.hasAgentCheck()) {
+                throw new RefusedOperation(
+                        RefusedOperation.Kind.INVALID,
+                        "A session without a TTL can only be created on the agent of its node: add a TTL, or leave out Node");
+            }
+            // Without the agent that observes its checks, nothing would end it.
+            request.definition().put(Session.KEEPER, node);
         }
         long ttlSeconds = ttlSeconds(request.ttl(), draft);
         boolean delayed = draft.lockDelayNanos() != 0 && ttlSeconds != ENDLESS_TTL_SECONDS;

@@ -7,6 +7,7 @@ import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.consul.AgentSessions;
+import dev.rollcall.agent.consul.NodeChecks;
 import dev.rollcall.agent.consul.RangeWatches;
 import dev.rollcall.agent.consul.Sessions;
 import dev.rollcall.agent.consul.txn.Transactions;
@@ -76,6 +77,7 @@ public final class KvRoutes {
      * @param stores the store for each kind of caller
      * @param table has the health checks of sessions
      * @param catalog finds the services of these checks
+     * @param nodes has the checks of nodes
      * @param node name of this agent
      * @param datacenter the only datacenter whose data can be requested
      * @param valueBytes limit of the memory of values in all requests and responses together
@@ -86,6 +88,7 @@ public final class KvRoutes {
             Stores stores,
             Lookup table,
             Catalog catalog,
+            NodeChecks nodes,
             String node,
             String datacenter,
             BlockingQueries blockingQueries,
@@ -105,6 +108,7 @@ public final class KvRoutes {
                         .toList(),
                 table,
                 catalog,
+                nodes,
                 node);
         this.blockingQueries = blockingQueries;
         this.watches = new RangeWatches(vertx);

@@ -7,6 +7,7 @@ import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.Upstream;
+import dev.rollcall.agent.consul.NodeChecks;
 import dev.rollcall.agent.etcd.FakeMember;
 import dev.rollcall.agent.etcd.MemberBackend;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
@@ -14,7 +15,12 @@ import dev.rollcall.agent.grpc.ServerTransport;
 import dev.rollcall.agent.http.consul.common.BlockingQueries;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.agent.member.api.MemberConfig;
+import dev.rollcall.registry.agents.NodeList;
+import dev.rollcall.registry.agents.Nodes;
+import dev.rollcall.registry.agents.ServerList;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.storage.lease.Lessor;
 import io.vertx.core.Future;
@@ -35,6 +41,7 @@ import io.vertx.ext.web.Router;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Consul's key-value API on a real socket, by default with the real state machine of a member as its store. */
@@ -50,6 +57,7 @@ final class KvFixture implements AutoCloseable {
     final EtcdClient store;
     final BlockingQueries blockingQueries = new BlockingQueries(MAX_BLOCKING_QUERIES);
     final EndpointTable table;
+    final NodeChecks nodes;
     final KvRoutes routes;
     final HttpServer server;
     private final MemberBackend memberBackend =
@@ -88,12 +96,23 @@ final class KvFixture implements AutoCloseable {
         table = new EndpointTable(vertx, new EtcdKeyValue(store));
         table.start();
         Await.value(table.ready());
+        EventLoopExecutor loop = new EventLoopExecutor(vertx);
+        Supplier<Nodes.Host> self = () -> new Nodes.Host(NODE, "10.0.0.9", Nodes.Agent.ALIVE, NodeState.NONE, 0);
+        NodeList list = new NodeList(
+                loop,
+                new EtcdKeyValue(store),
+                new ServerList(() -> Future.succeededFuture(new JsonArray()), loop::nanoTime),
+                self,
+                table::isOutdated,
+                1 << 20);
+        nodes = new NodeChecks(list, self);
         routes = new KvRoutes(
                 vertx,
                 TestGate.of(vertx, backend),
                 new KvRoutes.Stores(backend, backend, false, List.of(backend)),
                 table,
                 catalog(),
+                nodes,
                 NODE,
                 "dc1",
                 blockingQueries,

@@ -10,12 +10,14 @@ import dev.rollcall.agent.consul.AgentSessions;
 import dev.rollcall.agent.consul.Session;
 import dev.rollcall.agent.consul.Sessions;
 import dev.rollcall.agent.http.consul.kv.KvFixture.Response;
+import dev.rollcall.registry.agents.ExternalNode;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.CompactionResponse;
@@ -236,8 +238,8 @@ class SessionsTest {
         String session = agent.session("");
         agent.routes.close();
         agent.pass((int) Sessions.AGENT_TTL_SECONDS - 2);
-        AgentSessions restarted =
-                new AgentSessions(agent.vertx, List.of(agent.store), agent.table, agent.catalog(), KvFixture.NODE);
+        AgentSessions restarted = new AgentSessions(
+                agent.vertx, List.of(agent.store), agent.table, agent.catalog(), agent.nodes, KvFixture.NODE);
         long lease = Await.value(agent.store.get("consul/sessions/" + session))
                 .orElseThrow()
                 .getLease();
@@ -349,6 +351,26 @@ class SessionsTest {
     }
 
     @Test
+    void aSessionOfAnExternalNodeEndsWhenACheckOfThatNodeFails() {
+        String definition = "{\"Node\":\"rds\",\"NodeChecks\":[\"alive\"]}";
+        nodeCheck(Status.PASSING);
+        String session = agent.session(definition);
+        JsonObject shown = agent.get("/v1/session/info/" + session).entry();
+        assertEquals("rds", shown.getString("Node"));
+        assertNull(shown.getValue("Agent"));
+        nodeCheck(Status.CRITICAL);
+        awaitEnd(session);
+        assertEquals(
+                "Check 'alive' is in critical state",
+                agent.put("/v1/session/create", definition).text());
+    }
+
+    private void nodeCheck(Status status) {
+        NodeState state = NodeState.NONE.withChecks(List.of(new NodeState.Check("alive", "", "", status, "", "")));
+        Await.value(agent.store.put(ExternalNode.key("rds"), new ExternalNode("rds", "10.0.0.1", state).encode()));
+    }
+
+    @Test
     void refusesUnknownAndCriticalChecks() {
         String definition = "{\"Checks\":[\"service:t\"]}";
         check("n2", Status.PASSING);
@@ -390,8 +412,8 @@ class SessionsTest {
         String session = agent.session("{\"TTL\":\"1h\",\"Checks\":[\"service:t\"]}");
         agent.routes.close();
         check("n1", Status.STARTING);
-        AgentSessions restarted =
-                new AgentSessions(agent.vertx, List.of(agent.store), agent.table, agent.catalog(), KvFixture.NODE);
+        AgentSessions restarted = new AgentSessions(
+                agent.vertx, List.of(agent.store), agent.table, agent.catalog(), agent.nodes, KvFixture.NODE);
         Await.until("the session ends", () -> {
             restarted.review();
             return agent.get("/v1/session/info/" + session).text().equals("[]");
@@ -405,7 +427,8 @@ class SessionsTest {
         String session = agent.session("{\"TTL\":\"1h\",\"Checks\":[\"service:t\"]}");
         agent.routes.close();
         check("n1", Status.CRITICAL);
-        AgentSessions other = new AgentSessions(agent.vertx, List.of(agent.store), agent.table, agent.catalog(), "n2");
+        AgentSessions other =
+                new AgentSessions(agent.vertx, List.of(agent.store), agent.table, agent.catalog(), agent.nodes, "n2");
         // Without its timer, so that no time of grace ends.
         other.close();
         other.adopt(Objects.requireNonNull(Session.decode(
