@@ -10,6 +10,7 @@ import dev.rollcall.agent.catalog.VoterClient;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfiguredRole;
+import dev.rollcall.agent.config.ServiceSource;
 import dev.rollcall.agent.consul.NodeChecks;
 import dev.rollcall.agent.dns.DnsServer;
 import dev.rollcall.agent.grpc.CallHandler;
@@ -33,6 +34,7 @@ import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.history.History;
 import dev.rollcall.registry.local.LocalNode;
 import dev.rollcall.registry.local.LocalServicesOptions;
+import dev.rollcall.registry.local.NodeSettings;
 import dev.rollcall.registry.local.Reconfiguration;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.ServiceDefinition;
@@ -43,6 +45,7 @@ import dev.rollcall.registry.table.OnDemand;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.ext.web.Router;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -81,6 +84,7 @@ final class Discovery {
     private volatile @Nullable XdsService xds;
 
     private volatile List<ServiceDefinition> configured;
+    private volatile NodeSettings nodeSettings;
 
     /** Address of this host as seen by other agents; a loopback address while it is unknown. */
     private volatile String hostAddress = "127.0.0.1";
@@ -145,7 +149,10 @@ final class Discovery {
         this.history = new History(vertx, store, agentId, mayHoldStore, registry.table());
         MemberList members = new MemberList(own, probes);
         LocalNode node = registry.services().node();
-        var unused = node.configure(config.discovery().node());
+        this.nodeSettings = config.discovery().node();
+        node.configure(nodeSettings)
+                .onFailure(cause -> log.error(
+                        "the configured metadata and checks of the node are not in use: {}", cause.getMessage()));
         Supplier<Nodes.Host> self = () -> new Nodes.Host(agentId, hostAddress, Nodes.Agent.ALIVE, node.state(), 0);
         this.operations = new RemoteOperations(
                 vertx,
@@ -327,12 +334,24 @@ final class Discovery {
         }
     }
 
-    /** See {@link dev.rollcall.registry.local.LocalServices#reconfigure}. */
-    Future<Reconfiguration> reconfigure(List<ServiceDefinition> services) {
-        return registry.services().reconfigure(services).onSuccess(done -> {
-            configured = services;
-            ownAddresses.addAll(ownAddresses(services));
-        });
+    /** Replaces the settings of the node and the configured services, or fails and keeps both. */
+    Future<Reconfiguration> reconfigure(ServiceSource.Configured next) {
+        LocalNode node = registry.services().node();
+        NodeSettings before = nodeSettings;
+        return node.configure(next.node())
+                .compose(accepted -> registry.services()
+                        .reconfigure(next.services())
+                        .recover(cause -> node.configure(before).transform(undone -> Future.failedFuture(cause))))
+                .map(done -> {
+                    configured = next.services();
+                    nodeSettings = next.node();
+                    ownAddresses.addAll(ownAddresses(next.services()));
+                    List<String> changed = new ArrayList<>(done.changed());
+                    if (!before.equals(next.node())) {
+                        changed.add("node");
+                    }
+                    return new Reconfiguration(done.added(), changed, done.removed());
+                });
     }
 
     /** Drains and deregisters the services, and leaves the list of agents. Never fails. */

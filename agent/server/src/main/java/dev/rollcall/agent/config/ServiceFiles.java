@@ -15,9 +15,12 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Reads the texts of {@code --services-file}, which names a file or a directory. */
+/** Reads the texts of {@code --services-file} or {@code --config-dir}, each of which names a file or a directory. */
 public final class ServiceFiles {
     private static final Pattern READ = Pattern.compile("(?is).*\\.(yaml|yml|json)");
+
+    /** As in Consul, hidden files count. The exceptions are the lock files of Emacs and the metadata of macOS. */
+    private static final Pattern READ_OF_CONSUL = Pattern.compile("(?s)(?!\\.[#_]).*\\.(hcl|json)");
 
     /** Hidden files, and what editors and package managers leave behind. */
     private static final Pattern LEFTOVER =
@@ -35,18 +38,26 @@ public final class ServiceFiles {
 
     private final long maxCharacters;
 
-    private ServiceFiles(long maxCharacters) {
+    private final boolean ofConsul;
+
+    private ServiceFiles(long maxCharacters, boolean ofConsul) {
+        this.ofConsul = ofConsul;
         this.maxCharacters = maxCharacters;
     }
 
     /** Returns the reader for the start, when the whole heap is free. */
     public static ServiceFiles atStart() {
-        return new ServiceFiles(Long.MAX_VALUE);
+        return new ServiceFiles(Long.MAX_VALUE, false);
     }
 
     /** Returns a reader that refuses files that could exhaust the heap of a running agent. */
     public static ServiceFiles atReload(long heapBytes) {
-        return new ServiceFiles(heapBytes / HEAP_PER_CHARACTER);
+        return new ServiceFiles(heapBytes / HEAP_PER_CHARACTER, false);
+    }
+
+    /** Returns a reader of the files that Consul would read. */
+    public ServiceFiles ofConsul() {
+        return new ServiceFiles(maxCharacters, true);
     }
 
     /**
@@ -57,6 +68,13 @@ public final class ServiceFiles {
     public SortedMap<Path, String> read(Path path, List<String> warnings) throws ConfigException {
         try {
             if (!Files.isDirectory(path)) {
+                if (ofConsul
+                        && Files.exists(path)
+                        && !READ_OF_CONSUL
+                                .matcher(String.valueOf(path.getFileName()))
+                                .matches()) {
+                    throw new IOException(path + " is neither a directory nor a file that ends with .hcl or .json");
+                }
                 String text = text(path);
                 requireSize(path, text.length());
                 return new TreeMap<>(Map.of(path, text));
@@ -92,11 +110,15 @@ public final class ServiceFiles {
         for (Path file : entries) {
             String name = String.valueOf(file.getFileName());
             Path shown = path.resolve(name);
-            if (LEFTOVER.matcher(name).matches()) {
-                continue;
-            }
-            if (!READ.matcher(name).matches() || Files.isDirectory(file)) {
-                warnings.add(shown + " is ignored: only files that end with .yaml, .yml or .json are read");
+            boolean leftover = LEFTOVER.matcher(name).matches();
+            boolean read = ofConsul
+                    ? READ_OF_CONSUL.matcher(name).matches()
+                    : !leftover && READ.matcher(name).matches();
+            if (!read || Files.isDirectory(file)) {
+                if (!leftover) {
+                    warnings.add(shown + " is ignored: only files that end with " + (ofConsul ? ".hcl" : ".yaml, .yml")
+                            + " or .json are read");
+                }
                 continue;
             }
             if (!Files.isRegularFile(file)) {

@@ -56,7 +56,8 @@ public final class ReloadRoutes {
                 .onFailure(cause -> context.fail(
                         cause instanceof RejectedException rejected && rejected.status() == TOO_LARGE
                                 ? new RejectedException(
-                                        400, "a reload takes no body: it reads the --services-file of the agent")
+                                        400,
+                                        "a reload takes no body: it reads the --services-file and --config-dir of the agent")
                                 : cause));
     }
 

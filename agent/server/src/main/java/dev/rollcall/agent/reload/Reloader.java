@@ -5,7 +5,6 @@ import dev.rollcall.agent.config.ServiceSource;
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.registry.local.Reconfiguration;
 import dev.rollcall.registry.model.InvalidServiceException;
-import dev.rollcall.registry.model.ServiceDefinition;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -32,7 +31,7 @@ public final class Reloader {
     private final Vertx vertx;
     private final ServiceSource source;
     private volatile boolean failed;
-    private @Nullable Function<List<ServiceDefinition>, Future<Reconfiguration>> registry;
+    private @Nullable Function<ServiceSource.Configured, Future<Reconfiguration>> registry;
     private @Nullable Promise<Result> next;
     private boolean running;
 
@@ -49,7 +48,7 @@ public final class Reloader {
     }
 
     /** @param apply replaces the configured services, or fails and changes nothing */
-    public synchronized void start(Function<List<ServiceDefinition>, Future<Reconfiguration>> apply) {
+    public synchronized void start(Function<ServiceSource.Configured, Future<Reconfiguration>> apply) {
         registry = apply;
         runNext();
     }
@@ -87,7 +86,7 @@ public final class Reloader {
 
     private synchronized void runNext() {
         Promise<Result> promise = next;
-        Function<List<ServiceDefinition>, Future<Reconfiguration>> apply = registry;
+        Function<ServiceSource.Configured, Future<Reconfiguration>> apply = registry;
         if (running || promise == null || apply == null) {
             return;
         }

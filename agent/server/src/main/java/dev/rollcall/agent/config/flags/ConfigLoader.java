@@ -103,10 +103,12 @@ public final class ConfigLoader {
                 settings.bool(Flag.UI_WRITES, false));
         AgentConfig.Tls tls =
                 TlsFlags.read(settings, name, role, ClusterFlags.isFirstStart(dataDir), listeners, cluster, warnings);
+        String agentId = settings.has(Flag.NAME) ? name : hostName;
         String zone = ServiceFlags.zone(settings);
-        ServicesFile.Source source = ServiceFlags.read(settings, defaultAddress(advertise), zone, warnings);
-        List<ServiceDefinition> services = source.load(warnings);
-        warnOfDetectedAddress(role, advertise, cluster, services);
+        ServicesFile.Source source =
+                ServiceFlags.read(settings, agentId, node(), defaultAddress(advertise), zone, warnings);
+        ServiceSource.Configured configured = source.load(warnings);
+        warnOfDetectedAddress(role, advertise, cluster, configured.services());
         if (role == ConfiguredRole.VOTER && settings.bool(Flag.HOLD_USED_ONLY, false)) {
             warnings.add("--hold-used-only has no effect: a voter holds all services");
         }
@@ -116,14 +118,14 @@ public final class ConfigLoader {
                             + " to " + http.get(0) + ", or remove that flag");
         }
         return new AgentConfig(
-                new AgentConfig.Identity(role, name, settings.has(Flag.NAME) ? name : hostName, hostName),
+                new AgentConfig.Identity(role, name, agentId, hostName),
                 new AgentConfig.Storage(
                         dataDir, snapshots(), autoCompaction(), role == ConfiguredRole.CLIENT ? null : backups()),
                 listeners,
                 tls,
                 cluster,
                 limits(role, cluster.timing().electionMs()),
-                discovery(services, source, zone),
+                discovery(configured, source, zone),
                 AuthFlags.read(settings, warnings),
                 new AgentConfig.Log(
                         settings.value(Flag.LOG_OUTPUTS, List.of("stderr"), ConfigLoader::logOutputs),
@@ -182,10 +184,10 @@ public final class ConfigLoader {
                 number(Flag.BACKUP_KEEP, 30, 1, 10_000));
     }
 
-    private AgentConfig.Discovery discovery(List<ServiceDefinition> services, ServiceSource source, String zone)
+    private AgentConfig.Discovery discovery(ServiceSource.Configured configured, ServiceSource source, String zone)
             throws ConfigException {
         return new AgentConfig.Discovery(
-                services,
+                configured.services(),
                 source,
                 settings.duration(Flag.DRAIN_DELAY, Duration.ofSeconds(3)),
                 settings.bool(Flag.CATALOG, true),
@@ -196,7 +198,7 @@ public final class ConfigLoader {
                 DnsFlags.read(settings, zone),
                 settings.value(Flag.HOLD_SERVICES, Set.of(), ConfigLoader::serviceNames),
                 settings.bool(Flag.HOLD_USED_ONLY, false),
-                node());
+                configured.node());
     }
 
     /** Accepts Consul's {@code key:value}, and {@code key=value} as other flags do. */

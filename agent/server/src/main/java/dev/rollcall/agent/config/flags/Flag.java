@@ -506,6 +506,14 @@ public enum Flag {
             "YAML file that lists the services to register, or a directory of such files. SIGHUP and 'rollcall reload'"
                     + " read them again.",
             Trait.OURS),
+    CONFIG_DIR(
+            Section.SERVICE,
+            "DIR",
+            "",
+            "Directory with service and check definitions of Consul, in JSON or HCL. SIGHUP and 'rollcall reload' read"
+                    + " them again.",
+            Trait.OURS,
+            Trait.REPEATED),
     ENABLE_SCRIPT_CHECKS(
             Section.SERVICE,
             "",

@@ -1,12 +1,15 @@
 package dev.rollcall.agent.config.flags;
 
 import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.config.consul.ConfigDirs;
+import dev.rollcall.registry.local.NodeSettings;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTls;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.StatusCodes;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -43,14 +46,20 @@ final class ServiceFlags {
     /**
      * Reads the flags, but not yet the services files.
      *
+     * @param agent name of this agent
      * @param defaultAddress address of services that do not set one; null if it is not known yet
      * @param zone zone of services that do not set one
      * @param warnings receives the warnings to log at startup
      */
     static ServicesFile.Source read(
-            Settings settings, @Nullable String defaultAddress, String zone, List<String> warnings)
+            Settings settings,
+            String agent,
+            NodeSettings node,
+            @Nullable String defaultAddress,
+            String zone,
+            List<String> warnings)
             throws ConfigException {
-        return new ServiceFlags(settings, defaultAddress, zone, warnings).source();
+        return new ServiceFlags(settings, defaultAddress, zone, warnings).source(agent, node);
     }
 
     /** Returns the zone of the agent; empty for none. */
@@ -64,13 +73,29 @@ final class ServiceFlags {
         });
     }
 
-    private ServicesFile.Source source() throws ConfigException {
+    private ServicesFile.Source source(String agent, NodeSettings node) throws ConfigException {
         Settings.Setting service = settings.get(Flag.SERVICE);
         if (service == null) {
             requireNoServiceFlags();
         }
         return new ServicesFile.Source(
-                service == null ? null : fromFlags(service), settings.get(Flag.SERVICES_FILE), defaultAddress, zone);
+                service == null ? null : fromFlags(service),
+                settings.get(Flag.SERVICES_FILE),
+                configDirs(agent),
+                node,
+                defaultAddress,
+                zone);
+    }
+
+    private @Nullable ConfigDirs configDirs(String agent) throws ConfigException {
+        Settings.Setting given = settings.get(Flag.CONFIG_DIR);
+        if (given == null) {
+            return null;
+        }
+        if (given.values().stream().anyMatch(String::isBlank)) {
+            throw given.wrong("is empty: name a directory");
+        }
+        return new ConfigDirs(given.values().stream().map(Path::of).distinct().toList(), agent);
     }
 
     private void requireNoServiceFlags() throws ConfigException {

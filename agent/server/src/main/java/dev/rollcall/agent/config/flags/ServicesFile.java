@@ -3,6 +3,8 @@ package dev.rollcall.agent.config.flags;
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.config.ServiceFiles;
 import dev.rollcall.agent.config.ServiceSource;
+import dev.rollcall.agent.config.consul.ConfigDirs;
+import dev.rollcall.registry.local.NodeSettings;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import java.nio.file.Files;
@@ -35,16 +37,30 @@ final class ServicesFile {
      *
      * @param ofFlags the service of {@code --service}; null for none
      * @param files {@code --services-file}; null if it is not set
+     * @param configDirs {@code --config-dir}; null if it is not set
+     * @param node what the flags say about the node
      * @param defaultAddress address of services that do not set one; null if it is not known yet
      */
     record Source(
             @Nullable ServiceDefinition ofFlags,
             Settings.@Nullable Setting files,
+            @Nullable ConfigDirs configDirs,
+            NodeSettings node,
             @Nullable String defaultAddress,
             String defaultZone)
             implements ServiceSource {
         /** Reads the files at the start. */
-        List<ServiceDefinition> load(List<String> warnings) throws ConfigException {
+        Configured load(List<String> warnings) throws ConfigException {
+            return withConfigDirs(ServiceFiles.atStart(), loadServices(warnings), warnings);
+        }
+
+        private Configured withConfigDirs(ServiceFiles reader, List<ServiceDefinition> services, List<String> warnings)
+                throws ConfigException {
+            Configured own = new Configured(services, node);
+            return configDirs == null ? own : configDirs.read(reader, own, warnings);
+        }
+
+        private List<ServiceDefinition> loadServices(List<String> warnings) throws ConfigException {
             return Values.read(files, parse(Map.of(), warnings), name -> {
                 if (name.isBlank()) {
                     throw new ConfigException("is empty: name a file or a directory");
@@ -54,9 +70,17 @@ final class ServicesFile {
         }
 
         @Override
-        public List<ServiceDefinition> reload(List<String> warnings) throws ConfigException {
+        public Configured reload(List<String> warnings) throws ConfigException {
+            if (files == null && configDirs == null) {
+                warnings.add("this agent has no --services-file or --config-dir, so there is nothing to read");
+            }
+            ServiceFiles reader = ServiceFiles.atReload(Runtime.getRuntime().maxMemory());
+            return withConfigDirs(reader, reloadServices(reader, warnings), warnings);
+        }
+
+        private List<ServiceDefinition> reloadServices(ServiceFiles reader, List<String> warnings)
+                throws ConfigException {
             if (files == null) {
-                warnings.add("this agent has no --services-file, so there is nothing to read");
                 return parse(Map.of(), warnings);
             }
             Path path = Path.of(files.value());
@@ -64,8 +88,7 @@ final class ServicesFile {
                 throw new ConfigException(
                         path + " is a pipe or device, which is read only at the start: restart the agent");
             }
-            Map<Path, String> texts =
-                    ServiceFiles.atReload(Runtime.getRuntime().maxMemory()).read(path, warnings);
+            Map<Path, String> texts = reader.read(path, warnings);
             for (Map.Entry<Path, String> text : texts.entrySet()) {
                 if (text.getValue().isBlank()) {
                     throw new ConfigException(text.getKey()
@@ -105,6 +128,10 @@ final class ServicesFile {
         }
         for (YamlNode.Entry entry : root.asMapping("the file").entries().values()) {
             boolean known = entry.key().equals("services");
+            if (List.of("service", "check", "checks").contains(entry.key()) && !entry.isTemplate()) {
+                throw new ConfigException(
+                        unknown(entry, List.of("services")).line() + "; for files of Consul, use --config-dir");
+            }
             if (!known && !entry.isTemplate()) {
                 throw unknown(entry, List.of("services"));
             }

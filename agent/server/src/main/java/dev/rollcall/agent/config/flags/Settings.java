@@ -106,6 +106,9 @@ final class Settings {
 
     /** Reads the configuration file, which replaces all other sources, as in etcd. */
     private static Settings ofFile(Setting file, Settings others) throws ConfigException {
+        if (file.value().endsWith(".hcl")) {
+            throw file.wrong("takes a file in the format of etcd: for files of Consul, use --config-dir");
+        }
         Settings settings = new Settings();
         ConfigFile.read(Path.of(file.value()), Values.fileOfStart(file, settings.files), settings);
         if (settings.given.isEmpty() && settings.ignoredFlags.isEmpty() && settings.warnings.isEmpty()) {

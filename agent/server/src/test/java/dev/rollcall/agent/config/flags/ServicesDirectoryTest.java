@@ -116,7 +116,8 @@ class ServicesDirectoryTest {
         assertEquals(
                 List.of("a"),
                 names(ConfigLoader.load(flags, Map.of()).discovery().source()));
-        assertEquals(List.of("this agent has no --services-file, so there is nothing to read"), warnings);
+        assertEquals(
+                List.of("this agent has no --services-file or --config-dir, so there is nothing to read"), warnings);
     }
 
     private Path write(String name, String service) throws IOException {
@@ -132,7 +133,9 @@ class ServicesDirectoryTest {
     }
 
     private List<String> names(ServiceSource source) throws ConfigException {
-        return source.reload(warnings).stream().map(ServiceDefinition::name).toList();
+        return source.reload(warnings).services().stream()
+                .map(ServiceDefinition::name)
+                .toList();
     }
 
     private void assertRefused(ServiceSource source, String beginning) {
