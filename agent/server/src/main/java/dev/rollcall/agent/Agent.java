@@ -1,5 +1,6 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.log.MonitorRoute;
 import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.base.Signals;
@@ -382,6 +383,7 @@ public final class Agent {
                 new OperatorRoutes.Parts(
                         config.hostNames(), created.health(), metrics, created.own(), created.probes()));
         diagnostics.mountOn(router);
+        MonitorRoute.mountOn(router, created.discovery().gate()::requireRoot);
         new ReloadRoutes(reloader, created.discovery().gate()).mountOn(router);
         created.discovery().mountOn(router);
         gateway.mountOn(router);

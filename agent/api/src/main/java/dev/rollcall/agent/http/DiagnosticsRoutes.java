@@ -82,7 +82,8 @@ public final class DiagnosticsRoutes {
                 .onFailure(cause -> refuse(context, cause));
     }
 
-    private static String withoutSecrets(String text) {
+    /** Hides the users and the parameters of URLs. */
+    public static String withoutSecrets(String text) {
         return PARAMETERS.matcher(USER.matcher(text).replaceAll("(hidden)@")).replaceAll("$1(hidden)");
     }
 

@@ -43,6 +43,7 @@ final class LogAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
         boolean important = event.getLevel().isGreaterOrEqual(Level.WARN);
         byte[] line = encoder.encode(event);
         recent.add(line);
+        MonitorRoute.send(event);
         for (LogWriter writer : writers) {
             writer.offer(important, line);
         }

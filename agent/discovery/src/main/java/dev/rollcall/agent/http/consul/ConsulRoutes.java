@@ -48,8 +48,6 @@ public final class ConsulRoutes {
             "acl",
             "agent/connect",
             "agent/leave",
-            "agent/monitor",
-            "agent/reload",
             "agent/token",
             "catalog/connect",
             "catalog/gateway-services",

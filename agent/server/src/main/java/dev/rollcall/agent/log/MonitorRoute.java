@@ -1,0 +1,94 @@
+package dev.rollcall.agent.log;
+
+import dev.rollcall.agent.http.body.RejectedException;
+import java.util.function.Function;
+import dev.rollcall.agent.http.consul.common.ConsulErrors;
+import io.vertx.core.http.HttpHeaders;
+import dev.rollcall.agent.http.ClientDisconnect;
+import io.vertx.ext.web.RoutingContext;
+import io.vertx.core.Future;
+import java.util.concurrent.ConcurrentHashMap;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.Router;
+import dev.rollcall.agent.http.AllowedMethods;
+import java.util.concurrent.atomic.AtomicInteger;
+import dev.rollcall.net.text.PlainText;
+import java.util.Locale;
+import dev.rollcall.agent.http.consul.common.ConsulResponse;
+import java.util.Set;
+import io.vertx.core.Context;
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import dev.rollcall.agent.http.DiagnosticsRoutes;
+import io.vertx.core.http.HttpServerResponse;
+
+/** {@code /v1/agent/monitor}: sends the log as it is written, for {@code consul monitor}. Like {@code /debug/log}, it is for root. */
+public final class MonitorRoute {
+    private static final String PATH = "/v1/agent/monitor";
+    private static final int MAX_CLIENTS = 4;
+
+    /** Limit of the lines of a client that wait for its event loop. Further ones are dropped, as for a client that does not read. */
+    private static final int MAX_QUEUED = 256;
+
+    private static final int MAX_LINE = 4 << 10;
+    private static final Set<Client> CLIENTS = ConcurrentHashMap.newKeySet();
+
+    private MonitorRoute() {}
+
+    private record Client(Context loop, HttpServerResponse response, Level level, boolean json, AtomicInteger queued) {}
+
+    /** @param requireRoot fails with a {@link RejectedException} for other callers */
+    public static void mountOn(Router router, Function<RoutingContext, Future<Void>> requireRoot) {
+        router.get(PATH)
+                .failureHandler(context -> ConsulErrors.send(context, 0))
+                .handler(context -> requireRoot.apply(context).map(permitted -> open(context)).onFailure(context::fail));
+        router.route(PATH).handler(AllowedMethods.refuse("OPTIONS,GET", ConsulResponse::error));
+    }
+
+    private static synchronized Client open(RoutingContext context) {
+        String name = context.request().getParam("loglevel", "info");
+        Level level = Level.toLevel(name.equalsIgnoreCase("err") ? "error" : name, null);
+        if (level == null) {
+            throw new RejectedException(400, "Unknown log level: use trace, debug, info, warn or error");
+        }
+        if (CLIENTS.size() >= MAX_CLIENTS) {
+            throw new RejectedException(429, "too many clients read the log (limit " + MAX_CLIENTS + "): close one");
+        }
+        HttpServerResponse response = context.response();
+        Client client = new Client(context.vertx().getOrCreateContext(), response, level,
+                context.request().params().contains("logjson"), new AtomicInteger());
+        CLIENTS.add(client);
+        ClientDisconnect.handle(response, () -> CLIENTS.remove(client));
+        response.setChunked(true)
+                .putHeader(HttpHeaders.CONTENT_TYPE, "text/plain; charset=utf-8")
+                .putHeader("X-Content-Type-Options", "nosniff")
+                .writeHead();
+        return client;
+    }
+
+    /** Passes a line on to the clients. Never blocks. */
+    static void send(ILoggingEvent event) {
+        for (Client client : CLIENTS) {
+            if (event.getLevel().isGreaterOrEqual(client.level()) && client.queued().get() < MAX_QUEUED) {
+                String line = line(event, client.json());
+                client.queued().incrementAndGet();
+                client.loop().runOnContext(task -> {
+                    client.queued().decrementAndGet();
+                    if (!client.response().closed() && !client.response().writeQueueFull()) {
+                        client.response().write(line);
+                    }
+                });
+            }
+        }
+    }
+
+    private static String line(ILoggingEvent event, boolean json) {
+        String text = DiagnosticsRoutes.withoutSecrets(String.valueOf(event.getFormattedMessage()));
+        String message = PlainText.escape(text.substring(0, Math.min(text.length(), MAX_LINE)));
+        String module = event.getLoggerName().substring(event.getLoggerName().lastIndexOf('.') + 1);
+        String time = event.getInstant().toString();
+        return json
+                ? JsonObject.of("@level", event.getLevel().toString().toLowerCase(Locale.ROOT), "@message", message, "@module", module, "@timestamp", time) + "\n"
+                : time + " [" + event.getLevel() + "] " + module + ": " + message + "\n";
+    }
+}
