@@ -1,6 +1,5 @@
 package dev.rollcall.agent;
 
-import dev.rollcall.agent.log.MonitorRoute;
 import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.base.Signals;
@@ -24,6 +23,7 @@ import dev.rollcall.agent.http.OperatorRoutes;
 import dev.rollcall.agent.http.StartupHandler;
 import dev.rollcall.agent.http.gateway.GatewayRoutes;
 import dev.rollcall.agent.join.ClusterDiscovery;
+import dev.rollcall.agent.log.MonitorRoute;
 import dev.rollcall.agent.log.ProcessLog;
 import dev.rollcall.agent.member.api.MemberRemovedException;
 import dev.rollcall.agent.member.api.StartException;

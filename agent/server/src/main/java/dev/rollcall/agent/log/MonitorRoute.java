@@ -1,26 +1,26 @@
 package dev.rollcall.agent.log;
 
-import dev.rollcall.agent.http.body.RejectedException;
-import java.util.function.Function;
-import dev.rollcall.agent.http.consul.common.ConsulErrors;
-import io.vertx.core.http.HttpHeaders;
-import dev.rollcall.agent.http.ClientDisconnect;
-import io.vertx.ext.web.RoutingContext;
-import io.vertx.core.Future;
-import java.util.concurrent.ConcurrentHashMap;
-import io.vertx.core.json.JsonObject;
-import io.vertx.ext.web.Router;
-import dev.rollcall.agent.http.AllowedMethods;
-import java.util.concurrent.atomic.AtomicInteger;
-import dev.rollcall.net.text.PlainText;
-import java.util.Locale;
-import dev.rollcall.agent.http.consul.common.ConsulResponse;
-import java.util.Set;
-import io.vertx.core.Context;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import dev.rollcall.agent.http.AllowedMethods;
+import dev.rollcall.agent.http.ClientDisconnect;
 import dev.rollcall.agent.http.DiagnosticsRoutes;
+import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.agent.http.consul.common.ConsulErrors;
+import dev.rollcall.agent.http.consul.common.ConsulResponse;
+import dev.rollcall.net.text.PlainText;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.Router;
+import io.vertx.ext.web.RoutingContext;
+import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 
 /** {@code /v1/agent/monitor}: sends the log as it is written, for {@code consul monitor}. Like {@code /debug/log}, it is for root. */
 public final class MonitorRoute {
@@ -41,7 +41,10 @@ public final class MonitorRoute {
     public static void mountOn(Router router, Function<RoutingContext, Future<Void>> requireRoot) {
         router.get(PATH)
                 .failureHandler(context -> ConsulErrors.send(context, 0))
-                .handler(context -> requireRoot.apply(context).map(permitted -> open(context)).onFailure(context::fail));
+                .handler(context -> requireRoot
+                        .apply(context)
+                        .map(permitted -> open(context))
+                        .onFailure(context::fail));
         router.route(PATH).handler(AllowedMethods.refuse("OPTIONS,GET", ConsulResponse::error));
     }
 
@@ -55,8 +58,12 @@ public final class MonitorRoute {
             throw new RejectedException(429, "too many clients read the log (limit " + MAX_CLIENTS + "): close one");
         }
         HttpServerResponse response = context.response();
-        Client client = new Client(context.vertx().getOrCreateContext(), response, level,
-                context.request().params().contains("logjson"), new AtomicInteger());
+        Client client = new Client(
+                context.vertx().getOrCreateContext(),
+                response,
+                level,
+                context.request().params().contains("logjson"),
+                new AtomicInteger());
         CLIENTS.add(client);
         ClientDisconnect.handle(response, () -> CLIENTS.remove(client));
         response.setChunked(true)
@@ -69,7 +76,8 @@ public final class MonitorRoute {
     /** Passes a line on to the clients. Never blocks. */
     static void send(ILoggingEvent event) {
         for (Client client : CLIENTS) {
-            if (event.getLevel().isGreaterOrEqual(client.level()) && client.queued().get() < MAX_QUEUED) {
+            if (event.getLevel().isGreaterOrEqual(client.level())
+                    && client.queued().get() < MAX_QUEUED) {
                 String line = line(event, client.json());
                 client.queued().incrementAndGet();
                 client.loop().runOnContext(task -> {
@@ -88,7 +96,16 @@ public final class MonitorRoute {
         String module = event.getLoggerName().substring(event.getLoggerName().lastIndexOf('.') + 1);
         String time = event.getInstant().toString();
         return json
-                ? JsonObject.of("@level", event.getLevel().toString().toLowerCase(Locale.ROOT), "@message", message, "@module", module, "@timestamp", time) + "\n"
+                ? JsonObject.of(
+                                "@level",
+                                event.getLevel().toString().toLowerCase(Locale.ROOT),
+                                "@message",
+                                message,
+                                "@module",
+                                module,
+                                "@timestamp",
+                                time)
+                        + "\n"
                 : time + " [" + event.getLevel() + "] " + module + ": " + message + "\n";
     }
 }

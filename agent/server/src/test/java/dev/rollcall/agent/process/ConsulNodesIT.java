@@ -9,10 +9,14 @@ import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -113,6 +117,21 @@ class ConsulNodesIT {
                 "the service has traffic",
                 () -> ok(0, "GET /v1/health/service/web?passing").contains("\"rack\":\"r1\""));
         agents.forEach(agent -> assertFalse(agent.log().contains(" ERROR "), agent::log));
+    }
+
+    @Test
+    void agentShowsItsLogAndItsMetrics() throws Exception {
+        start(0, "--initial-cluster=a0=http://127.0.0.1:" + ports.get(6));
+        URI monitor = URI.create("http://127.0.0.1:" + ports.get(0) + "/v1/agent/monitor?logjson");
+        try (Stream<String> lines = HttpClient.newHttpClient()
+                .send(HttpRequest.newBuilder(monitor).build(), HttpResponse.BodyHandlers.ofLines())
+                .body()) {
+            ok(0, "PUT /v1/agent/service/register {'Name':'watched'}");
+            assertTrue(lines.map(JsonObject::new)
+                    .anyMatch(line -> line.getString("@message").contains("watched")));
+        }
+        assertTrue(ok(0, "GET /v1/agent/metrics").contains(".runtime.alloc_bytes"));
+        assertTrue(ok(0, "GET /v1/agent/metrics?format=prometheus").contains("\netcd_server_has_leader "));
     }
 
     @Test

@@ -70,8 +70,7 @@ public final class ConsulRoutes {
             "peering",
             "peerings",
             "query",
-            "snapshot",
-            "txn");
+            "snapshot");
 
     private final BodyReader bodies =
             new BodyReader(new BodyMemory(Runtime.getRuntime().maxMemory() / 32), MAX_BODY_BYTES);
