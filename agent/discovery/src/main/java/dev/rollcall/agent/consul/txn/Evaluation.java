@@ -255,7 +255,13 @@ final class Evaluation {
         } else {
             ByteString info = StoreKeys.info(key);
             boolean replaced = changes.touches(info) && (!changes.puts(info) || stored.lockIndex() == 0);
-            require(info, stored.info(), !locked && !replaced);
+            if (replaced && !locked) {
+                // Concurrent changes of the flags do not matter. A lock that comes and goes meanwhile is not counted in
+                // the LockIndex, which each write resets in Consul.
+                commit.unwritten(KeyRange.key(StoreKeys.lock(key)));
+            } else {
+                require(info, stored.info(), !locked);
+            }
         }
     }
 

@@ -365,7 +365,7 @@ class TxnTest {
                         "/v1/txn",
                         body(List.of(
                                 op("get-tree", "k/"),
-                                op("set", "k/1", "v" + n).put("Flags", 1),
+                                op("set", "k/1", "v" + n).put("Flags", n + 1),
                                 op("set", "k/2", "v" + n).put("Flags", 1)))))
                 .toList();
         List<String> seen = new ArrayList<>();
