@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -38,6 +39,15 @@ final class DataComparison {
     }
 
     private DataComparison() {}
+
+    /**
+     * Collects a report, and a second one if the first has differences. A member can apply an entry between two of its metrics,
+     * which looks like other data.
+     */
+    static ClusterReport confirmed(Supplier<ClusterReport> reports) {
+        ClusterReport first = reports.get();
+        return differences(first).isEmpty() ? first : reports.get();
+    }
 
     /** Finds members that have applied the same entries, and have different revisions or numbers of keys. */
     static List<Finding> differences(ClusterReport report) {

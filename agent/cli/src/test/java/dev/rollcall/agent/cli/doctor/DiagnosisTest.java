@@ -122,6 +122,10 @@ class DiagnosisTest {
     }
 
     private List<CheckOutcome> diagnose() {
+        return Diagnosis.checks(report());
+    }
+
+    private ClusterReport report() {
         Map<Endpoint, AgentReport> reports = new LinkedHashMap<>();
         for (int i = 1; i <= members.size(); i++) {
             StringBuilder page = new StringBuilder();
@@ -142,8 +146,8 @@ class DiagnosisTest {
         }
         List<ListedMember> list = ListedMember.parse(members.encode());
         Endpoint given = new Endpoint("10.0.0.1", 2379);
-        return Diagnosis.checks(new ClusterReport(
-                NOW, List.of(given), reports, Map.of(given, list), list, ports, services, events, listed));
+        return new ClusterReport(
+                NOW, List.of(given), reports, Map.of(given, list), list, ports, services, events, listed);
     }
 
     /** Otherwise all checks would be skipped, and the result would be that there is no problem. */
@@ -394,6 +398,20 @@ class DiagnosisTest {
     private void runFirstRelease(int member) {
         versions.put(member, Builds.FIRST_RELEASE);
         metricsOf(member).remove("etcd_debugging_mvcc_keys_total");
+    }
+
+    @Test
+    void writeBetweenTwoMetricsIsNoDifference() {
+        ClusterReport equal = report();
+        metricsOf(2).put("etcd_debugging_mvcc_keys_total", "71");
+        assertEquals(
+                List.of(),
+                DataComparison.differences(
+                        DataComparison.confirmed(List.of(report(), equal).iterator()::next)));
+        assertEquals(
+                1,
+                DataComparison.differences(DataComparison.confirmed(this::report))
+                        .size());
     }
 
     private CheckOutcome check(String name) {
