@@ -5,6 +5,7 @@ import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.config.flags.RestoreFlags;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.member.membership.InitialCluster;
+import dev.rollcall.agent.store.TokenFormats;
 import dev.rollcall.net.text.PlainText;
 import dev.rollcall.storage.etcd.EtcdSnapshot;
 import dev.rollcall.storage.etcd.Progress;
@@ -270,6 +271,10 @@ final class SnapshotFiles {
                             + " etcd: use a file of 'etcdctl snapshot save', or add --" + SKIP_HASH);
         }
         warn(etcd, err);
+        if (etcd != null && etcd.authEnabled() && !etcd.hasUser(TokenFormats.VOTER_USER)) {
+            err.append("rollcall: warning: service discovery needs the user " + TokenFormats.VOTER_USER
+                    + ": run 'rollcall auth init --user root' when the members have started\n");
+        }
         InitialCluster cluster = InitialCluster.restored(member.name(), member.bootstrap(), snapshot.hash(), bump);
         SavedSnapshot.Restored restored = snapshot.restore(
                 member.dataDir(), new SavedSnapshot.Restore(cluster.identity(), cluster.members(), bump, replace));

@@ -147,6 +147,11 @@ public final class EtcdSnapshot {
         return small.authEnabled;
     }
 
+    public boolean hasUser(String name) {
+        return small.auth.stream()
+                .anyMatch(row -> row.kind() == AuthRow.Kind.USER && row.name().equals(name));
+    }
+
     public long users() {
         return small.count(AuthRow.Kind.USER);
     }

@@ -27,6 +27,11 @@ final class KeyBucket {
 
     private static final int DEFAULT_REQUEST_BYTES = 3 << 19;
 
+    /** What a member's index needs for a revision, and for a key without its bytes. The index may use a third of the heap. */
+    private static final int INDEX_BYTES = 80;
+    /** Heap of a member with a memory limit of about 200 MiB. */
+    private static final long SMALL_HEAP_MIB = 64;
+
     private final Set<Long> leases;
     /** Keys whose last revision so far names a lease that does not exist, with the id of that row. */
     private final Map<ByteString, Long> withoutLease = new HashMap<>();
@@ -35,6 +40,7 @@ final class KeyBucket {
     private final long etcdCompacted;
     private long compacted;
     private long entries;
+    private long indexBytes;
     private int largestBytes;
 
     /** The last row. Rows of a revision are numbered again, because etcd's positions can exceed those of a row id. */
@@ -81,6 +87,8 @@ final class KeyBucket {
             withoutLease.remove(kv.getKey());
         }
         entries++;
+        boolean firstOfKey = kv.getVersion() == 1 || checked.main <= etcdCompacted;
+        indexBytes += INDEX_BYTES + (firstOfKey ? INDEX_BYTES + kv.getKey().size() : 0);
         largestBytes = Math.max(largestBytes, kv.getKey().size() + kv.getValue().size());
     }
 
@@ -178,6 +186,12 @@ final class KeyBucket {
             warnings.add("keys whose lease does not exist: " + withoutLease.size() + ", such as '"
                     + first.substring(0, Math.min(first.size(), 200)).toStringUtf8()
                     + "'. They get no lease, and as in etcd they do not expire");
+        }
+        long heapMib = (3 * indexBytes) >> 20;
+        if (heapMib > SMALL_HEAP_MIB) {
+            warnings.add("each member needs a heap of about " + heapMib
+                    + " MiB for these revisions. The launcher gives it half of"
+                    + " the memory, up to 2 GiB; ROLLCALL_JAVA_OPTS=-Xmx sets more");
         }
         if (largestBytes > DEFAULT_REQUEST_BYTES) {
             warnings.add("the largest key has " + largestBytes + " bytes with its value: start the members with etcd's"
