@@ -58,7 +58,7 @@ final class BlockingEtcdClient implements AutoCloseable {
                     new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false)));
     private final Context loop = vertx.getOrCreateContext();
     private final Upstream upstream;
-    private final Caller caller;
+    private volatile Caller caller;
     private final List<Endpoint> endpoints;
     private final @Nullable TlsCredentials tls;
 
@@ -72,6 +72,21 @@ final class BlockingEtcdClient implements AutoCloseable {
     /** Sends a request to any available endpoint. */
     <T extends Message> T call(EtcdMethod method, Message request, Parser<T> parser) {
         return await(start(upstream, method, request, parser).recover(failure -> explain(failure, endpoints)));
+    }
+
+    /** Like {@link #call}, but throws the {@link EtcdException} of a failed request. */
+    <T extends Message> T callOrThrow(EtcdMethod method, Message request, Parser<T> parser) {
+        Future<T> response = start(upstream, method, request, parser).recover(failure -> explain(failure, endpoints));
+        try {
+            return await(response);
+        } catch (CommandException e) {
+            throw response.cause() instanceof EtcdException error ? error : e;
+        }
+    }
+
+    /** Sets the token of later requests. */
+    void useToken(@Nullable String token) {
+        caller = Caller.AGENT.withToken(token);
     }
 
     /** Like {@link #call}, but returns null for this error. */
@@ -203,9 +218,11 @@ final class BlockingEtcdClient implements AutoCloseable {
     }
 
     private <T extends Message> Future<T> start(Backend backend, EtcdMethod method, Message request, Parser<T> parser) {
+        // etcd refuses a login with a token that has ended.
+        Caller as = method == EtcdMethod.AUTHENTICATE ? Caller.AGENT : caller;
         Promise<T> response = Promise.promise();
         loop.runOnContext(
-                ignored -> backend.unary(method, request.toByteArray(), new CallContext(caller, false, TIMEOUT_MS))
+                ignored -> backend.unary(method, request.toByteArray(), new CallContext(as, false, TIMEOUT_MS))
                         .compose(bytes -> parse(parser, bytes))
                         .onComplete(response));
         return response.future();

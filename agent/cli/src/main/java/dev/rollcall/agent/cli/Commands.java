@@ -55,6 +55,8 @@ import picocli.CommandLine.Model.OptionSpec;
             DoctorCommand.class,
             SupportBundleCommand.class,
             SnapshotCommand.class,
+            ImportCommand.class,
+            ExportCommand.class,
             CertsCommand.class,
             AuthCommand.class,
             TokenCommand.class,
@@ -88,8 +90,21 @@ public final class Commands implements CommandRunner {
     /** Commands that describe the others. */
     private static final Set<String> DESCRIBING = Set.of("completion", "man");
 
+    private final Map<String, String> variables;
+
     /** Used by {@link java.util.ServiceLoader}: this is how the program finds its commands. */
-    public Commands() {}
+    public Commands() {
+        this(Map.of());
+    }
+
+    private Commands(Map<String, String> variables) {
+        this.variables = variables;
+    }
+
+    /** The environment of a running command. */
+    static Map<String, String> environment(CommandSpec command) {
+        return ((Commands) command.root().userObject()).variables;
+    }
 
     @Override
     public int run(List<String> args, List<CommandHelp> others, PrintStream out, PrintStream err) {
@@ -110,7 +125,7 @@ public final class Commands implements CommandRunner {
             PrintStream err) {
         PrintWriter errors = new BinaryPrintWriter(err, true, false);
         Map<String, String> variables = TextFile.variables(environment);
-        CommandLine commands = new CommandLine(new Commands());
+        CommandLine commands = new CommandLine(new Commands(variables));
         ServiceLoader.load(ExternalCommand.class).forEach(commands::addSubcommand);
         addHelpOption(commands);
         String first = args.get(0);

@@ -42,6 +42,25 @@ final class TlsOptions {
             description = "no TLS for endpoints without a scheme, unless another TLS option is given (default: true)")
     private boolean plainText = true;
 
+    /** What the names of the options begin with. */
+    private String prefix = "--";
+
+    TlsOptions() {}
+
+    /** The options of a second store. */
+    TlsOptions(
+            String prefix,
+            @Nullable String ca,
+            @Nullable String certificate,
+            @Nullable String key,
+            boolean skipVerification) {
+        this.prefix = prefix;
+        this.ca = ca;
+        this.certificate = certificate;
+        this.key = key;
+        this.skipVerification = skipVerification;
+    }
+
     /** Adds https to endpoints without a scheme if TLS is wanted, as {@code etcdctl} does. */
     List<Endpoint> parse(String endpoints) {
         boolean tls = !plainText || skipVerification || ca != null || certificate != null;
@@ -70,7 +89,7 @@ final class TlsOptions {
 
     private void requireKeyPair() {
         if ((certificate == null) != (key == null)) {
-            throw new CommandException("--cert and --key need each other");
+            throw new CommandException(prefix + "cert and " + prefix + "key need each other");
         }
     }
 

@@ -17,7 +17,7 @@ public final class Overview {
             new Group("Check the cluster", "doctor status members agents support-bundle"),
             new Group("Change the cluster", "member move-leader snapshot"),
             new Group("Secure it", "certs auth token"),
-            new Group("Use the store", "kv"),
+            new Group("Use the store", "kv import export"),
             new Group("This program", "help version completion man archive"));
 
     private Overview() {}

@@ -1,0 +1,136 @@
+package dev.rollcall.agent.cli.migrate;
+
+import com.google.protobuf.Empty;
+import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.storage.api.AuthRoleAddRequest;
+import dev.rollcall.storage.api.AuthRoleGetRequest;
+import dev.rollcall.storage.api.AuthRoleGetResponse;
+import dev.rollcall.storage.api.AuthRoleGrantPermissionRequest;
+import dev.rollcall.storage.api.AuthRoleListResponse;
+import dev.rollcall.storage.api.AuthStatusResponse;
+import dev.rollcall.storage.api.AuthUserAddRequest;
+import dev.rollcall.storage.api.AuthUserGetRequest;
+import dev.rollcall.storage.api.AuthUserGetResponse;
+import dev.rollcall.storage.api.AuthUserGrantRoleRequest;
+import dev.rollcall.storage.api.AuthUserListResponse;
+import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.Permission;
+import dev.rollcall.storage.api.TokenListResponse;
+import dev.rollcall.storage.api.UserAddOptions;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** The users and roles of a store, and their copy in another. */
+final class AuthCopy {
+    private static final String ROOT = "root";
+
+    /** The roles of each user. */
+    final Map<String, List<String>> users = new TreeMap<>();
+
+    final Map<String, List<Permission>> roles = new TreeMap<>();
+
+    AuthCopy(EtcdStore store) {
+        for (String name : store.call(EtcdMethod.ROLE_LIST, Empty.getDefaultInstance(), AuthRoleListResponse.parser())
+                .getRolesList()) {
+            AuthRoleGetRequest get =
+                    AuthRoleGetRequest.newBuilder().setRole(name).build();
+            // The permission that a store reports for root is not stored.
+            roles.put(
+                    name,
+                    name.equals(ROOT)
+                            ? List.of()
+                            : store.call(EtcdMethod.ROLE_GET, get, AuthRoleGetResponse.parser())
+                                    .getPermList());
+        }
+        for (String name : store.call(EtcdMethod.USER_LIST, Empty.getDefaultInstance(), AuthUserListResponse.parser())
+                .getUsersList()) {
+            AuthUserGetRequest get =
+                    AuthUserGetRequest.newBuilder().setName(name).build();
+            users.put(
+                    name,
+                    List.copyOf(store.call(EtcdMethod.USER_GET, get, AuthUserGetResponse.parser())
+                            .getRolesList()));
+        }
+    }
+
+    /** Whether there are only administrators, whom a store with authentication needs. */
+    boolean hasOnlyRoot() {
+        return roles.keySet().stream().allMatch(ROOT::equals)
+                && users.values().stream().allMatch(List.of(ROOT)::equals);
+    }
+
+    boolean isSameAs(AuthCopy other) {
+        return users.equals(other.users) && roles.equals(other.roles);
+    }
+
+    /** Creates the roles, and the users for which there is a password. The others exist. */
+    void writeTo(EtcdStore target, Map<String, String> passwords) {
+        roles.forEach((role, permissions) -> {
+            target.change(
+                    EtcdError.ROLE_EXISTS,
+                    EtcdMethod.ROLE_ADD,
+                    AuthRoleAddRequest.newBuilder().setName(role).build());
+            for (Permission permission : permissions) {
+                // etcd 3.4 accepted an empty start, which later versions refuse.
+                boolean fromStart = permission.getKey().isEmpty()
+                        && !permission.getRangeEnd().isEmpty();
+                AuthRoleGrantPermissionRequest grant = AuthRoleGrantPermissionRequest.newBuilder()
+                        .setName(role)
+                        .setPerm(
+                                fromStart
+                                        ? permission.toBuilder()
+                                                .setKey(KeyCursor.ALL.getKey())
+                                                .build()
+                                        : permission)
+                        .build();
+                target.call(EtcdMethod.ROLE_GRANT_PERMISSION, grant, Empty.parser());
+            }
+        });
+        passwords.forEach((user, password) -> target.change(
+                EtcdError.USER_EXISTS,
+                EtcdMethod.USER_ADD,
+                AuthUserAddRequest.newBuilder()
+                        .setName(user)
+                        .setPassword(password)
+                        .setOptions(UserAddOptions.getDefaultInstance())
+                        .build()));
+        users.forEach((user, granted) -> granted.forEach(role -> target.call(
+                EtcdMethod.USER_GRANT_ROLE,
+                AuthUserGrantRoleRequest.newBuilder()
+                        .setUser(user)
+                        .setRole(role)
+                        .build(),
+                Empty.parser())));
+    }
+
+    /** Whether authentication is enabled. etcd 3.4 has no method for that, but says so when a login fails. */
+    static boolean isEnabled(EtcdStore store) {
+        AuthStatusResponse status = store.callUnless(
+                error -> error.code() == GrpcStatus.UNIMPLEMENTED,
+                EtcdMethod.AUTH_STATUS,
+                Empty.getDefaultInstance(),
+                AuthStatusResponse.parser());
+        if (status != null) {
+            return status.getEnabled();
+        }
+        try {
+            store.repeat(EtcdMethod.AUTHENTICATE, Empty.getDefaultInstance(), Empty.parser());
+            return true;
+        } catch (EtcdException e) {
+            return !EtcdError.AUTH_NOT_ENABLED.matches(e);
+        }
+    }
+
+    /** Number of long-lived tokens, which only Rollcall has. */
+    static int tokens(EtcdStore store) {
+        TokenListResponse list = store.callUnless(
+                error -> error.code() == GrpcStatus.UNIMPLEMENTED || EtcdError.AUTH_NOT_ENABLED.matches(error),
+                EtcdMethod.TOKEN_LIST,
+                Empty.getDefaultInstance(),
+                TokenListResponse.parser());
+        return list == null ? 0 : list.getTokensCount();
+    }
+}
