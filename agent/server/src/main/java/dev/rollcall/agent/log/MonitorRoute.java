@@ -12,6 +12,7 @@ import dev.rollcall.net.text.PlainText;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
@@ -39,7 +40,9 @@ public final class MonitorRoute {
 
     /** @param requireRoot fails with a {@link RejectedException} for other callers */
     public static void mountOn(Router router, Function<RoutingContext, Future<Void>> requireRoot) {
-        router.get(PATH)
+        router.route(PATH)
+                .method(HttpMethod.GET)
+                .method(HttpMethod.HEAD)
                 .failureHandler(context -> ConsulErrors.send(context, 0))
                 .handler(context -> requireRoot
                         .apply(context)
@@ -64,12 +67,15 @@ public final class MonitorRoute {
                 level,
                 context.request().params().contains("logjson"),
                 new AtomicInteger());
-        CLIENTS.add(client);
-        ClientDisconnect.handle(response, () -> CLIENTS.remove(client));
-        response.setChunked(true)
-                .putHeader(HttpHeaders.CONTENT_TYPE, "text/plain; charset=utf-8")
-                .putHeader("X-Content-Type-Options", "nosniff")
-                .writeHead();
+        response.putHeader(HttpHeaders.CONTENT_TYPE, "text/plain; charset=utf-8")
+                .putHeader("X-Content-Type-Options", "nosniff");
+        if (context.request().method().equals(HttpMethod.HEAD)) {
+            response.end();
+        } else {
+            CLIENTS.add(client);
+            ClientDisconnect.handle(response, () -> CLIENTS.remove(client));
+            response.setChunked(true).writeHead();
+        }
         return client;
     }
 

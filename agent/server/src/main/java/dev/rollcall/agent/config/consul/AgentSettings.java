@@ -36,7 +36,7 @@ final class AgentSettings {
                     "use --certs-dir, or --cert-file, --key-file and --trusted-ca-file"),
             Map.entry(
                     "acl acl_default_policy acl_token",
-                    "to restrict access, use 'rollcall auth enable' and --agent-user"),
+                    "to restrict access, use 'rollcall auth init' and --agent-user"),
             Map.entry("telemetry", "Prometheus can read /metrics"),
             Map.entry("connect", "there is no service mesh"),
             Map.entry("watches", "run 'consul watch' or 'rollcall template'"));
