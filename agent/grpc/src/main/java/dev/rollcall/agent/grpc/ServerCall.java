@@ -3,6 +3,7 @@ package dev.rollcall.agent.grpc;
 import dev.rollcall.net.GrpcStatus;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 import org.jspecify.annotations.Nullable;
@@ -147,6 +148,18 @@ public final class ServerCall {
         if (!isClosed()) {
             status = with;
             connection.writeHeaders(stream, GrpcHeaders.trailers(with, !headersSent), true);
+            finish(with);
+        }
+    }
+
+    /**
+     * Ends a call that had no effect, in the middle of a message, so that its client repeats it. Go's client would ignore a status
+     * there, and report an unexpected end; it reads this reset as UNAVAILABLE.
+     */
+    public void resetForRetry(GrpcStatus with) {
+        if (!isClosed()) {
+            status = with;
+            connection.reset(stream, Http2Error.REFUSED_STREAM);
             finish(with);
         }
     }

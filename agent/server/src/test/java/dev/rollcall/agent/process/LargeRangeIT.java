@@ -3,6 +3,7 @@ package dev.rollcall.agent.process;
 import static dev.rollcall.agent.process.Store.bytes;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -21,6 +22,7 @@ import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.EndpointClient;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.DefragmentRequest;
@@ -425,6 +427,24 @@ class LargeRangeIT {
             assertTrue(voter.log().contains("the client has read nothing of a large response"), voter::lastLines);
         }
         loop.runOnContext(v -> stalled.forEach(ResponseParts::close));
+    }
+
+    @Test
+    void aResponseCanBeRepeatedWhenItsVoterCrashesHalfway() throws Exception {
+        ResponseParts parts = onLoop(() -> begin(connect(true), range("big"))).join();
+
+        voter.restart();
+
+        Throwable cause = assertThrows(CompletionException.class, drain(parts, part -> {})::join)
+                .getCause();
+        assertEquals(
+                GrpcStatus.UNAVAILABLE,
+                assertInstanceOf(EtcdException.class, cause).code());
+        assertTrue(cause.getMessage().startsWith("rollcall: connection to"), cause::toString);
+        KV kv = client(true).getKVClient();
+        Await.until(
+                "the range is read again",
+                () -> kv.get(text("big/"), prefix().build()).get().getKvs().size() == KEYS);
     }
 
     @Test

@@ -8,6 +8,7 @@ import dev.rollcall.agent.call.ResponseParts;
 import dev.rollcall.agent.grpc.UnaryListener;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.EtcdException;
 
 /** Passes the request of a unary call to the backend, and the outcome back. */
 final class EtcdUnaryCall extends UnaryListener {
@@ -67,7 +68,17 @@ final class EtcdUnaryCall extends UnaryListener {
                                         call.call().sendPart(part);
                                         sendRest(parts, bytes - part.length);
                                     },
-                                    this::fail));
+                                    this::failMidway));
+        }
+    }
+
+    private void failMidway(Throwable cause) {
+        if (method.kind() == EtcdMethod.Kind.READ
+                && cause instanceof EtcdException error
+                && error.code() == GrpcStatus.UNAVAILABLE) {
+            call.call().resetForRetry(CallErrors.status(error));
+        } else {
+            fail(cause);
         }
     }
 
