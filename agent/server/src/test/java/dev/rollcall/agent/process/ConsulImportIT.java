@@ -27,7 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests {@code import consul} with the installed Consul. */
+/** Tests {@code import consul} and {@code --dns-fallback} with the installed Consul. */
 class ConsulImportIT {
     private static final String TOKEN = "5e7c7a0e-0000-4000-8000-000000000001";
 
@@ -136,6 +136,36 @@ class ConsulImportIT {
         assertEquals(keys(consul), keys(agent));
         ok(consul, "PUT /v1/kv/latin%E4 1");
         assertContains(run(1), "is not UTF-8", "1 refused");
+    }
+
+    @Test
+    void consulAnswersForNamesThatAreUnknownHere() throws Exception {
+        startConsul("ports { dns = " + ports.get(3) + " }");
+        String register = "PUT /v1/agent/service/register ";
+        for (String name : List.of("old", "both", "failing")) {
+            ok(consul, register + "{'Name':'" + name + "','Address':'127.0.0.8'}");
+        }
+        Await.until("the catalog has them", () -> new JsonObject(ok(consul, "GET /v1/catalog/services")).size() == 4);
+        ok(consul, "POST /v1/query {'Name':'nearest','Service':{'Service':'old'}}");
+        try (DnsAgent dns = new DnsAgent(
+                directory,
+                Map.of("ROLLCALL_DNS_DOMAIN", "consul", "ROLLCALL_DNS_FALLBACK", "127.0.0.1:" + ports.get(3)))) {
+            ok(dns.clientPort(), register + "{'Name':'both','Address':'127.0.0.9'}");
+            ok(dns.clientPort(), register + "{'Name':'failing','Check':{'TTL':'1h'}}");
+            ok(dns.clientPort(), register + "{'Name':'new','Check':{'TTL':'1h'}}");
+            for (String name : List.of("old.service", "old.service.dc1", "failing.service", "nearest.query")) {
+                assertEquals("127.0.0.8", dns.dig("+short", name + ".consul").strip(), name);
+            }
+            assertEquals("127.0.0.9", dns.dig("+short", "both.service.consul").strip());
+            assertContains(dns.dig("consul.service.consul", "SRV"), "c1.node.dc1.consul");
+            assertContains(dns.dig("new.service.consul"), "NOERROR", "ANSWER: 0");
+            assertContains(dns.dig("none.service.consul"), "NXDOMAIN");
+            assertContains(dns.dig("both.service.dc2.consul"), "ANSWER: 0");
+            started.remove(started.size() - 1).close();
+            assertContains(dns.dig("old.service.consul"), "SERVFAIL");
+            assertContains(dns.dig("new.service.consul"), "NOERROR");
+            assertEquals("127.0.0.9", dns.dig("+short", "both.service.consul").strip());
+        }
     }
 
     @Test

@@ -169,7 +169,7 @@ class ConfigDirTest {
                 List.of(
                         "consul.hcl: line 1: 'datacenter' is ignored: use --datacenter",
                         "consul.hcl: line 2: 'encrypt' is ignored: to encrypt the traffic of agents, use --certs-dir",
-                        "consul.hcl: line 3: 'acl' is ignored: to restrict access, use 'rollcall auth enable' and --agent-user",
+                        "consul.hcl: line 3: 'acl' is ignored: to restrict access, use 'rollcall auth init' and --agent-user",
                         "consul.hcl: line 4: 'ui_config', 'leave_on_terminate' are ignored: Rollcall has no such setting",
                         "consul.hcl: line 7: 'servcie' is ignored: did you mean 'service'?",
                         "web.hcl: line 3: 'token' is ignored: the agent registers its services as --agent-user",
