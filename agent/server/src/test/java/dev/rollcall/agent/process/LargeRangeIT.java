@@ -437,10 +437,9 @@ class LargeRangeIT {
 
         Throwable cause = assertThrows(CompletionException.class, drain(parts, part -> {})::join)
                 .getCause();
-        assertEquals(
-                GrpcStatus.UNAVAILABLE,
-                assertInstanceOf(EtcdException.class, cause).code());
-        assertTrue(cause.getMessage().startsWith("rollcall: connection to"), cause::toString);
+        EtcdException error = assertInstanceOf(EtcdException.class, cause);
+        assertEquals(GrpcStatus.UNAVAILABLE, error.code());
+        assertTrue(error.text().startsWith("rollcall: connection to"), error::text);
         KV kv = client(true).getKVClient();
         Await.until(
                 "the range is read again",
