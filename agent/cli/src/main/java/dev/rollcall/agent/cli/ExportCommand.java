@@ -212,6 +212,10 @@ final class ExportCommand implements Runnable {
                 notes.add(
                         "passwords cannot be read from a store: give the clients those in the files, or set the old ones with 'etcdctl user passwd NAME'");
             }
+            if (result.users() > 0) {
+                notes.add(
+                        "restart the clients that have logged in: etcd can wait for the log index in a token instead of refusing it");
+            }
             if (result.tokens() > 0) {
                 notes.add("etcd has no long-lived tokens: the clients of " + result.tokens()
                         + " need a password or a certificate");
