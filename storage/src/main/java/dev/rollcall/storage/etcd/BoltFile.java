@@ -244,7 +244,9 @@ final class BoltFile implements AutoCloseable {
 
     private byte[] bytes(Node node, long offset, long length) throws IOException {
         if (offset + length <= node.head.capacity()) {
-            return Arrays.copyOfRange(node.head.array(), (int) offset, (int) (offset + length));
+            byte[] bytes = new byte[(int) length];
+            node.head.get((int) offset, bytes);
+            return bytes;
         }
         if (length > VALUE_BYTES_MAX) {
             throw new IOException(path + " has a value of " + length + " bytes, above the limit of " + VALUE_BYTES_MAX
@@ -252,7 +254,7 @@ final class BoltFile implements AutoCloseable {
         }
         if (length * VALUE_COPIES > Runtime.getRuntime().maxMemory()) {
             throw new IOException(path + " has a value of " + length + " bytes, too large for this heap: set"
-                    + " ROLLCALL_JAVA_OPTS=-Xmx" + ((length * (VALUE_COPIES + 1) >> 20) + 1) + "m");
+                    + " ROLLCALL_JAVA_OPTS=-Xmx" + (((length * (VALUE_COPIES + 1)) >> 20) + 1) + "m");
         }
         return read((long) node.id * meta.pageBytes + offset, (int) length);
     }

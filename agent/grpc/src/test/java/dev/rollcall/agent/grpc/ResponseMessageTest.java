@@ -3,6 +3,7 @@ package dev.rollcall.agent.grpc;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -34,7 +35,7 @@ class ResponseMessageTest {
                 () -> {},
                 new DefaultHttp2ConnectionEncoder(new DefaultHttp2Connection(true), new DefaultHttp2FrameWriter()),
                 1,
-                new byte[10]);
+                Unpooled.wrappedBuffer(new byte[ResponseMessage.PREFIX_BYTES + 10]));
         message.write(channel.pipeline().lastContext(), 5);
         assertThrows(IOException.class, channel::checkException);
     }
@@ -50,7 +51,7 @@ class ResponseMessageTest {
                     () -> {},
                     new DefaultHttp2ConnectionEncoder(new DefaultHttp2Connection(true), new DefaultHttp2FrameWriter()),
                     1,
-                    new byte[10]);
+                    Unpooled.wrappedBuffer(new byte[ResponseMessage.PREFIX_BYTES + 10]));
             if (waits) {
                 message.hold();
                 assertEquals(ResponseMessage.PREFIX_BYTES + 10, heldBytes.get());
@@ -71,7 +72,7 @@ class ResponseMessageTest {
                 frames::incrementAndGet,
                 new DefaultHttp2ConnectionEncoder(new DefaultHttp2Connection(true), new DefaultHttp2FrameWriter()),
                 1,
-                new byte[10]);
+                Unpooled.wrappedBuffer(new byte[ResponseMessage.PREFIX_BYTES + 10]));
         for (int i = 1; i <= 3; i++) {
             message.write(channel.pipeline().lastContext(), 5);
             assertEquals(i, frames.get());
