@@ -78,13 +78,16 @@ public final class MemberAddress {
         return HostAddress.isLoopback(host) || HostAddress.isAssigned(host);
     }
 
-    /** {@code --advertise-client-urls}; by default the listening ports at {@link #host}. */
+    /** {@code --advertise-client-urls}; by default the ports that listen at all addresses, at {@link #host}. */
     List<HttpUrl> clientUrls() {
         if (!config.urls().advertiseClients().isEmpty()) {
             return movedAddresses.current(config.urls().advertiseClients());
         }
         String host = peerHost().or(HostAddress::primary).orElse("localhost");
-        return config.urls().listenClients().stream()
+        List<HttpUrl> listening = config.urls().listenClients();
+        boolean wildcard = listening.stream().anyMatch(HttpUrl::wildcard);
+        return listening.stream()
+                .filter(url -> url.wildcard() || !wildcard)
                 .map(url -> url.withHost(host))
                 .distinct()
                 .toList();

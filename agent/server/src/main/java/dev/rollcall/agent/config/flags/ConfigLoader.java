@@ -329,7 +329,10 @@ public final class ConfigLoader {
             }
             return urls.stream().filter(ConfigLoader::isReachable).toList();
         }
-        return listen.stream().filter(url -> !url.wildcard()).toList();
+        boolean wildcard = listen.stream().anyMatch(HttpUrl::wildcard);
+        return listen.stream()
+                .filter(url -> !url.wildcard() && !(wildcard && HostAddress.isLoopback(url.host())))
+                .toList();
     }
 
     private static boolean isReachable(HttpUrl url) {

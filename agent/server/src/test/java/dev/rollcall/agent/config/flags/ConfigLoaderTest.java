@@ -343,6 +343,12 @@ class ConfigLoaderTest {
     }
 
     @Test
+    void loopbackUrlBesideWildcardIsNotAdvertised() throws ConfigException {
+        AgentConfig config = load("--listen-client-urls http://0.0.0.0:2379,http://127.0.0.1:8500", HOST);
+        assertEquals(List.of(), config.listen().advertiseClientUrls());
+    }
+
+    @Test
     void serviceAddressDefaultsToNonLoopbackAdvertisedHost() throws ConfigException {
         String service = "--service web --service-port 80 --advertise-client-urls ";
         assertNull(load(service + "http://localhost:2379", HOST)
