@@ -144,7 +144,7 @@ final class ImportCommand implements Runnable {
             }
             printResult(
                     report.json().put("dryRun", dryRun),
-                    report.text() + (dryRun ? "\ndry run: nothing was written" : ""));
+                    report.text(dryRun) + (dryRun ? "\ndry run: nothing was written" : ""));
             out().flush();
             if (report.different() + report.refused() > 0) {
                 throw new CommandException("items that are not copied: " + (report.different() + report.refused())

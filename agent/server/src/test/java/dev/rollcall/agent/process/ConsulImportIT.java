@@ -129,7 +129,7 @@ class ConsulImportIT {
         for (int i = 0; i < 200; i++) {
             ok(consul, "PUT /v1/kv/many/" + i + " " + i);
         }
-        assertContains(run(0, "--dry-run"), "keys: 209 copied", "nothing was written");
+        assertContains(run(0, "--dry-run"), "keys: 209 to copy", "nothing was written");
         assertEquals(404, send(agent, "GET /v1/kv/?recurse").statusCode());
         assertContains(run(0, "--prefix=many/"), "keys: 200 copied");
         assertContains(run(0), "keys: 9 copied, 200 unchanged");

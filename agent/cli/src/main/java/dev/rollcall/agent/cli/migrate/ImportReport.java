@@ -114,13 +114,13 @@ public final class ImportReport {
         return counts.getOrDefault(List.of(kind, outcome), 0L);
     }
 
-    public synchronized String text() {
+    public synchronized String text(boolean dryRun) {
         List<String> lines = new ArrayList<>();
         for (Kind kind : Kind.values()) {
             lines.add((kind == Kind.KEY ? "" : "external ") + kind.plural + ": "
                     + Arrays.stream(Outcome.values())
                             .filter(outcome -> outcome == Outcome.COPIED || count(kind, outcome) > 0)
-                            .map(outcome -> count(kind, outcome) + " " + lower(outcome))
+                            .map(outcome -> count(kind, outcome) + " " + (dryRun ? planned(outcome) : lower(outcome)))
                             .collect(Collectors.joining(", ")));
         }
         leftOut.forEach((what, items) -> lines.add("left out: " + what + ": " + items.text()));
@@ -145,6 +145,14 @@ public final class ImportReport {
         groups.forEach((what, items) ->
                 all.add(JsonObject.of("what", what, "count", items.count, "examples", List.copyOf(items.examples))));
         return all;
+    }
+
+    private static String planned(Outcome outcome) {
+        return switch (outcome) {
+            case COPIED -> "to copy";
+            case REPLACED -> "to replace";
+            case UNCHANGED, DIFFERENT, REFUSED -> lower(outcome);
+        };
     }
 
     private static String lower(Enum<?> constant) {
