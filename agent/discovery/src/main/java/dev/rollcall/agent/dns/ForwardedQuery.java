@@ -163,8 +163,13 @@ final class ForwardedQuery {
         if (timeout != null) {
             timeout.cancel(false);
         }
-        if (channel != null) {
-            var unused = channel.close();
+        Channel ended = channel;
+        if (ended != null) {
+            // Not at once: after a datagram, epoll's channel reads its file descriptor again even if it is closed. By
+            // then, the number can belong to another socket or to a pipe.
+            loop.execute(() -> {
+                var unused = ended.close();
+            });
         }
     }
 

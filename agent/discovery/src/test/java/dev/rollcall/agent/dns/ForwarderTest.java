@@ -16,8 +16,12 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.DatagramPacket;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.DatagramChannel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -98,6 +102,42 @@ class ForwarderTest {
             }));
         }
         assertTrue(isAnswered(new Forwarder(loop.next(), "--dns-recursor", servers, LONG_TIMEOUT_MS, metrics)));
+    }
+
+    /** The number of a closed socket goes to the next one that the process opens, such as the connection of an HTTP client. */
+    @Test
+    void readsNothingFromSocketsThatOpenAtTheEndOfAQuery() throws Exception {
+        HostPort server = server((context, packet) -> {
+            ByteBuf response = packet.content().copy().setShort(2, 0x8180);
+            var unused = context.writeAndFlush(new DatagramPacket(response, packet.sender()));
+        });
+        List<DatagramChannel> others = new CopyOnWriteArrayList<>();
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        new Forwarder(loop.next(), "--dns-recursor", List.of(server), LONG_TIMEOUT_MS, metrics)
+                .forward(QUERY, response -> {
+                    for (int i = 0; i < 16; i++) {
+                        others.add(socketWithDatagram());
+                    }
+                    loop.execute(() -> ended.complete(null));
+                });
+        ended.get(LONG_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+        for (DatagramChannel other : others) {
+            try (other) {
+                Await.until("the socket still has its datagram", () -> other.read(ByteBuffer.allocate(1)) == 1);
+            }
+        }
+    }
+
+    private static DatagramChannel socketWithDatagram() {
+        try {
+            DatagramChannel socket =
+                    DatagramChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+            socket.configureBlocking(false);
+            socket.connect(socket.getLocalAddress()).write(ByteBuffer.allocate(1));
+            return socket;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static boolean isAnswered(Forwarder forwarder) throws Exception {
