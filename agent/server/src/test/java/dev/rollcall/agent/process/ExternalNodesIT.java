@@ -44,7 +44,7 @@ class ExternalNodesIT {
             register("'Address':'127.0.0.51','Service':{'ID':'one','Service':'old'}");
             register("'Address':'127.0.0.51','NodeMeta':{'kind':'db'},'Service':{'ID':'one','Service':'new'}");
             register("'Address':'127.0.0.52','SkipNodeUpdate':true,'Service':{'Service':'second'},"
-                    + "'Check':{'Name':'alive','Status':'critical','Output':'down'}");
+                    + "'Check':{'Name':'alive','ServiceID':'second','Status':'critical','Output':'down'}");
             Await.until(
                     "the check has an output",
                     () -> !listed("health/checks/second", "Output").get(0).isEmpty());
