@@ -28,6 +28,8 @@ import javax.net.ssl.TrustManagerFactory;
 final class ApiServer implements AutoCloseable {
     private static final long START_S = 240;
     private static final String TOKEN = "test-token";
+    private static final List<String> OWN_OBJECTS =
+            List.of("kube-system", "kube-public", "kube-node-lease", "default/services/kubernetes");
 
     private final Path directory;
     private final int port = TestCluster.ports(1).get(0);
@@ -97,9 +99,12 @@ final class ApiServer implements AutoCloseable {
         return tls;
     }
 
-    /** Waits until it reaches its store, among other checks. */
+    /** Waits until it reaches its store and has created its own objects, which {@code /readyz} does not wait for. */
     void awaitReady() {
         Await.until("the API server is ready", START_S, () -> status("/readyz") == 200);
+        for (String name : OWN_OBJECTS) {
+            Await.until(name + " exists", START_S, () -> status("/api/v1/namespaces/" + name) == 200);
+        }
     }
 
     private HttpRequest.Builder request(String path) {

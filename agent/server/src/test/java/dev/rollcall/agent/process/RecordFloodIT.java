@@ -223,7 +223,8 @@ class RecordFloodIT {
 
         JsonArray health =
                 new JsonArray(client.monitor.get("/v1/health/service/wide").body());
-        assertEquals(128, health.getJsonObject(0).getJsonArray("Checks").size());
+        JsonArray sent = health.getJsonObject(0).getJsonArray("Checks");
+        assertEquals(128 + 1, sent.size(), "those of the record, and serfHealth");
     }
 
     private void registrationOfTraefikIsAccepted() throws Exception {
