@@ -60,7 +60,7 @@ public final class MaintenanceService {
 
     static final String NO_DOWNGRADE =
             "rollcall: the data files cannot be downgraded, because etcd cannot read them: copy the keys to an etcd"
-                    + " cluster, for example with 'etcdctl make-mirror'";
+                    + " cluster with 'rollcall export etcd'";
 
     private final Vertx vertx;
     private final SharedComponents shared;
