@@ -21,6 +21,7 @@ import dev.rollcall.storage.mvcc.KvStore;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,9 @@ class LargeResponsesTest {
 
     private final MemberBackendFixture local = new MemberBackendFixture();
     private final KvStore kv = local.member.parts().store().kv();
+    private final Vertx vertx =
+            local.onLoop(() -> Objects.requireNonNull(Vertx.currentContext()).owner());
+    private final ReadWorkers workers = new ReadWorkers(vertx, "test", 1, 10, HOUR_MS, 1 << 20);
 
     @BeforeEach
     void fill() {
@@ -50,9 +54,7 @@ class LargeResponsesTest {
     }
 
     private LargeResponses responses(long stallMs) {
-        Vertx vertx = local.onLoop(
-                () -> Objects.requireNonNull(Vertx.currentContext()).owner());
-        return new LargeResponses(vertx, new ReadWorkers(vertx, "test", 1, 10, HOUR_MS, 1 << 20), LIMITS, stallMs);
+        return new LargeResponses(vertx, workers, LIMITS, stallMs);
     }
 
     /** Returns the error, or null. */
@@ -133,8 +135,12 @@ class LargeResponsesTest {
         PartsReceiver reading = new PartsReceiver();
         assertEquals(null, open(responses, reading, 0));
         assertError(EtcdError.CANCELED, Objects.requireNonNull(run(() -> {
+            // The only worker is busy, so the part is not complete before the call ends.
+            CompletableFuture<Boolean> closed = new CompletableFuture<>();
+            workers.resume(closed::join);
             Future<byte[]> part = Objects.requireNonNull(reading.parts()).next();
             reading.close();
+            closed.complete(true);
             return part;
         })));
         assertEquals(0, responses.heldBytes());
