@@ -31,6 +31,7 @@ import dev.rollcall.agent.etcd.maintenance.MaintenanceService;
 import dev.rollcall.agent.etcd.watch.WatchHub;
 import dev.rollcall.agent.etcd.watch.WatchStream;
 import dev.rollcall.agent.member.api.MemberConfig;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.DowngradeRequest;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
@@ -254,6 +255,11 @@ public final class MemberBackend implements Backend, AutoCloseable {
     /** @param behind whether to catch up first, at most once: a client can send a token of any index */
     private StreamCall open(EtcdMethod method, CallContext context, StreamSink sink, boolean behind) {
         try {
+            // etcd's clients give a stream up at NO_LEADER, and retry after other errors. etcd does not serve this
+            // early.
+            if (context.requireLeader() && parts.info().awaitsFirstLeader()) {
+                throw new EtcdException(GrpcStatus.UNAVAILABLE, "rollcall: no leader since this member started");
+            }
             // The followers of a crashed leader give it up at once, when its watchers arrive. Those of etcd still take
             // it for the leader then, and accept them.
             checkServing(context.requireLeader() && !parts.info().hadLeaderWithin(limits.electionGraceMs()));

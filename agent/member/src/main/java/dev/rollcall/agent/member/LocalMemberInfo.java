@@ -79,6 +79,11 @@ final class LocalMemberInfo implements MemberInfo {
     }
 
     @Override
+    public boolean awaitsFirstLeader() {
+        return consensus.awaitsFirstLeader();
+    }
+
+    @Override
     public long commitIndex() {
         // Read the applied index first: the commit index may grow in between, but never falls below it.
         return Math.max(appliedIndex(), consensus.status().commit());

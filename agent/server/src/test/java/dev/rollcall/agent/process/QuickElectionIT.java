@@ -80,6 +80,14 @@ class QuickElectionIT {
                 Watch late = new Watch(survivor.client);
                 assertEquals(EtcdError.NO_LEADER.text(), late.error.join());
                 assertTrue(late.created.isCompletedExceptionally(), "a watch is accepted long after the last leader");
+
+                // etcd does not serve before its first leader, so a watch of its clients outlasts a cold start.
+                survivor.process.kill();
+                survivor.process.start();
+                Await.until(
+                        "the member has opened its store",
+                        () -> new Watch(survivor.client).error.join().contains("no leader"));
+                assertEquals("rollcall: no leader since this member started", new Watch(survivor.client).error.join());
             }
         }
     }

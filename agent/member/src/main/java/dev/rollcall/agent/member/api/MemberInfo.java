@@ -24,6 +24,11 @@ public interface MemberInfo {
         return soft().leader() != 0;
     }
 
+    /** Whether this member has known no leader since its start. */
+    default boolean awaitsFirstLeader() {
+        return false;
+    }
+
     long commitIndex();
 
     long appliedIndex();

@@ -126,6 +126,11 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
         return lostNanos != null && System.nanoTime() - lostNanos < TimeUnit.MILLISECONDS.toNanos(ms);
     }
 
+    /** Whether this member has known no leader since its start. Any thread. */
+    public boolean awaitsFirstLeader() {
+        return leaderChangedNanos == null;
+    }
+
     public void start() {
         executor.start();
     }
