@@ -34,6 +34,9 @@ final class MassLossProtection {
     /** Consecutive failed connection attempts after which a suspect is removed. */
     static final int MAX_FAILURES = 3;
 
+    /** Limits the instances at its address that a loss is compared with. Thousands can share one and vanish together. */
+    private static final int MAX_NEIGHBOURS = 64;
+
     private static final Logger LOG = LoggerFactory.getLogger(MassLossProtection.class);
 
     private final int maxLosses;
@@ -116,8 +119,8 @@ final class MassLossProtection {
             bytes += loss.bytes;
             Set<Loss> neighbours =
                     lossesByAddress.computeIfAbsent(instance.hostPort(), ignored -> new LinkedHashSet<>());
-            Collection<Instance> remaining = stored.at(instance);
-            neighbours.forEach(other -> loss.noteSharing(other.instance));
+            Collection<Instance> remaining = stored.at(instance, MAX_NEIGHBOURS);
+            neighbours.stream().limit(MAX_NEIGHBOURS).forEach(other -> loss.noteSharing(other.instance));
             remaining.forEach(loss::noteSharing);
             neighbours.add(loss);
             if (remaining.stream().anyMatch(loss::isDisplacedBy)) {

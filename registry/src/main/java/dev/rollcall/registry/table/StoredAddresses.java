@@ -15,13 +15,18 @@ final class StoredAddresses {
     private final TreeSet<Instance> instances =
             new TreeSet<>(BY_ADDRESS.thenComparing(Instance::service).thenComparing(Instance::id));
 
-    /** Returns the stored instances with the host and port of this one. */
-    List<Instance> at(Instance instance) {
+    /**
+     * Returns stored instances with the host and port of this one.
+     *
+     * @param limit their maximum number before and after it, in the order of services and ids
+     */
+    List<Instance> at(Instance instance, int limit) {
         List<Instance> found = new ArrayList<>();
         for (Iterable<Instance> side :
                 List.of(instances.headSet(instance, false).descendingSet(), instances.tailSet(instance, true))) {
+            int end = found.size() + limit;
             for (Instance other : side) {
-                if (BY_ADDRESS.compare(other, instance) != 0) {
+                if (found.size() == end || BY_ADDRESS.compare(other, instance) != 0) {
                     break;
                 }
                 found.add(other);
