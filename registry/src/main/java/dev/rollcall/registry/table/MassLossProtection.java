@@ -5,7 +5,6 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.table.ServiceLosses.Loss;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -33,9 +32,6 @@ final class MassLossProtection {
     static final int MAX_LOSSES = 100_000;
     /** Consecutive failed connection attempts after which a suspect is removed. */
     static final int MAX_FAILURES = 3;
-
-    /** Limits the instances at its address that a loss is compared with. Thousands can share one and vanish together. */
-    private static final int MAX_NEIGHBOURS = 64;
 
     private static final Logger LOG = LoggerFactory.getLogger(MassLossProtection.class);
 
@@ -119,9 +115,10 @@ final class MassLossProtection {
             bytes += loss.bytes;
             Set<Loss> neighbours =
                     lossesByAddress.computeIfAbsent(instance.hostPort(), ignored -> new LinkedHashSet<>());
-            Collection<Instance> remaining = stored.at(instance, MAX_NEIGHBOURS);
-            neighbours.stream().limit(MAX_NEIGHBOURS).forEach(other -> loss.noteSharing(other.instance));
-            remaining.forEach(loss::noteSharing);
+            List<Instance> remaining = stored.at(instance, Loss.MAX_NEIGHBOURS);
+            List<Instance> others = new ArrayList<>(remaining);
+            neighbours.stream().limit(Loss.MAX_NEIGHBOURS).forEach(other -> others.add(other.instance));
+            loss.noteSharing(others);
             neighbours.add(loss);
             if (remaining.stream().anyMatch(loss::isDisplacedBy)) {
                 displace(loss, nowMs);

@@ -1,10 +1,11 @@
 package dev.rollcall.registry.table;
 
 import dev.rollcall.registry.model.Instance;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,8 +33,8 @@ final class ServiceLosses {
 
     /** An instance whose record vanished: first only counted, then possibly a suspect. */
     static final class Loss {
-        /** Each loss at an address notes the others, so that their memory would grow with the square. */
-        private static final int MAX_SHARING = 32;
+        /** Limits the instances at its address that a loss is compared with. Thousands can share one and vanish together. */
+        static final int MAX_NEIGHBOURS = 32;
 
         final long bytes;
         Instance instance;
@@ -45,8 +46,8 @@ final class ServiceLosses {
         /** Consecutive failed probes. */
         int failures;
 
-        /** Services of the instances that the same agent had registered at the same address. */
-        private Set<String> sharing = Set.of();
+        /** Services that the same agent had registered at the same address; null if there were too many instances to tell. */
+        private @Nullable List<String> sharing = List.of();
 
         Loss(Instance instance, long nowMs) {
             this.bytes = instance.heapBytes();
@@ -54,12 +55,19 @@ final class ServiceLosses {
             this.untilMs = nowMs + windowMs(instance);
         }
 
-        /** Takes note of an instance that was at the same address at the time of the loss. */
-        void noteSharing(Instance other) {
-            if (sharing.size() < MAX_SHARING && other.agent().equals(instance.agent())) {
-                sharing = sharing.isEmpty() ? new HashSet<>() : sharing;
-                sharing.add(other.service());
-            }
+        /**
+         * Takes note of the instances that were at the same address at the time of the loss.
+         *
+         * @param others all of them, or at least {@link #MAX_NEIGHBOURS}
+         */
+        void noteSharing(List<Instance> others) {
+            sharing = others.size() >= MAX_NEIGHBOURS
+                    ? null
+                    : others.stream()
+                            .filter(other -> other.agent().equals(instance.agent()))
+                            .map(Instance::service)
+                            .distinct()
+                            .collect(Collectors.toUnmodifiableList());
         }
 
         /**
@@ -70,7 +78,7 @@ final class ServiceLosses {
             if (stored.service().equals(instance.service()) && stored.id().equals(instance.id())) {
                 return false;
             }
-            return !sharing.contains(stored.service())
+            return (sharing != null && !sharing.contains(stored.service()))
                     || !stored.agent().id().equals(instance.agent().id());
         }
 

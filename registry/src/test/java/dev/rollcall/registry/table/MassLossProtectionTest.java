@@ -304,6 +304,23 @@ class MassLossProtectionTest {
         assertEquals("b=suspect c=suspect", table());
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 40, 200})
+    void manyInstancesOfOneAgentShareAPort(int services) {
+        register("a", "b", "c");
+        for (int i = 0; i < 200; i++) {
+            String service = "other" + i % services;
+            Instance other = Records.instance(service, "p" + i, address("a"), 8080, Status.PASSING, 10, "agent-a");
+            put(new Pair(Records.key(service, other.id()), Records.value(other), 1, ++revision, LEASE));
+        }
+        writeOther("search", "a", "agent-a");
+        lose("a", "b", "c");
+        writeOther("search", "a", "agent-a");
+        assertEquals("a=suspect b=suspect c=suspect", table());
+        writeOther("billing", "a", "agent-p");
+        assertEquals("b=suspect c=suspect", table());
+    }
+
     @Test
     void refusedConnectionRemovesSuspectAtOnceAndTimeoutsAfterThree() {
         register("a", "b", "c", "d");
