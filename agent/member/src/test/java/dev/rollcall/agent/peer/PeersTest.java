@@ -414,6 +414,7 @@ class PeersTest {
                         what -> socket.close())))
                 .listen(url(2).port(), "127.0.0.1"));
         TestMember one = member(1);
+        Await.until("the consensus stream is connected", () -> one.peers.isConnectedFor(2, 0));
         byte[] call = new byte[1 << 20];
         Await.until("the state is reached", () -> one.peers.call(2, FrameType.FORWARD, call));
         int taken = 1;
