@@ -34,6 +34,11 @@ final class KeyValues {
         return bytesField(bytes);
     }
 
+    /** Size of the message of {@link #event}. The type of a put is the default, and left out. */
+    static int eventBytes(Revision revision) {
+        return fieldBytes(revision, false) + numberField(revision.tombstone() ? Event.EventType.DELETE_VALUE : 0);
+    }
+
     /** All tags have one byte, and empty fields are left out. */
     private static int bytesField(int length) {
         return numberField(length) + length;

@@ -1,7 +1,6 @@
 package dev.rollcall.storage.mvcc;
 
 import dev.rollcall.storage.api.Compare;
-import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;
@@ -26,7 +25,8 @@ public final class KvWriter {
     private final LeaseTable leases;
     private final RowChangeListener changes;
     private final List<RevisionEvents> unpublished = new ArrayList<>();
-    private List<Event> events = new ArrayList<>();
+    private List<Revision> events = new ArrayList<>();
+    private List<byte[]> eventValues = new ArrayList<>();
     private long finished;
 
     public KvWriter(KvStore store, LeaseTable leases, RowChangeListener changes) {
@@ -194,8 +194,9 @@ public final class KvWriter {
     public void finishRevision() {
         if (!events.isEmpty()) {
             finished++;
-            unpublished.add(new RevisionEvents(finished, events));
+            unpublished.add(new RevisionEvents(events, eventValues));
             events = new ArrayList<>();
+            eventValues = new ArrayList<>();
         }
     }
 
@@ -215,7 +216,8 @@ public final class KvWriter {
         KvRow row = revision.row(value);
         store.current().append(revision, (int) row.crc());
         store.current().values.added(revision, value);
-        events.add(KeyValues.event(revision, value));
+        events.add(revision);
+        eventValues.add(value);
         changes.added(row);
     }
 

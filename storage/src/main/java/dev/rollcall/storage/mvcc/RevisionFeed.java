@@ -1,7 +1,6 @@
 package dev.rollcall.storage.mvcc;
 
 import dev.rollcall.storage.api.EtcdError;
-import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.KeyValue;
 import java.util.ArrayList;
 import java.util.List;
@@ -100,7 +99,7 @@ public final class RevisionFeed {
     }
 
     private boolean read(KvContent content, List<Revision> rows, List<RevisionEvents> found) {
-        List<Event> events = new ArrayList<>();
+        List<byte[]> values = new ArrayList<>();
         long size = 0;
         for (int i = 0; i < rows.size() && size < limitBytes; i++) {
             Revision row = rows.get(i);
@@ -108,12 +107,12 @@ public final class RevisionFeed {
             if (value == null) {
                 return false;
             }
-            events.add(KeyValues.event(row, value));
+            values.add(value);
             if (i + 1 == rows.size() || rows.get(i + 1).main() != row.main()) {
-                RevisionEvents whole = new RevisionEvents(row.main(), events);
+                RevisionEvents whole = new RevisionEvents(rows.subList(i + 1 - values.size(), i + 1), values);
                 found.add(whole);
                 size += whole.sizeBytes();
-                events = new ArrayList<>();
+                values.clear();
             }
         }
         return true;

@@ -24,10 +24,17 @@ import org.jspecify.annotations.Nullable;
  * to one event loop.
  */
 public final class ClientWatchStream implements StreamSink {
+    /** Limit of the events that are delivered together. One request can delete all keys of a store that is larger than this heap. */
+    private static final long MAX_PENDING_BYTES =
+            Math.max(4 << 20, Runtime.getRuntime().maxMemory() / 16);
+
+    /** The objects of a parsed event. */
+    private static final int EVENT_BYTES = 160;
 
     private final WatchListener listener;
     private final List<Event> pending = new ArrayList<>();
     private final Promise<Void> created = Promise.promise();
+    private long pendingBytes;
     private long nextRevision;
     private @Nullable StreamCall stream;
     private boolean ended;
@@ -117,7 +124,14 @@ public final class ClientWatchStream implements StreamSink {
         for (Event event : response.getEventsList()) {
             if (event.getKv().getModRevision() >= nextRevision) {
                 pending.add(event);
+                pendingBytes += EVENT_BYTES + event.getSerializedSize();
             }
+        }
+        if (pendingBytes > MAX_PENDING_BYTES && pending.size() > 1) {
+            long skipped = pending.get(pending.size() - 1).getKv().getModRevision();
+            release();
+            listener.compacted(skipped + 1);
+            return;
         }
         if (response.getFragment()) {
             return;
@@ -138,11 +152,13 @@ public final class ClientWatchStream implements StreamSink {
         nextRevision = revision + 1;
         List<Event> events = List.copyOf(pending);
         pending.clear();
+        pendingBytes = 0;
         listener.events(revision, events);
     }
 
     private void release() {
         ended = true;
+        pending.clear();
         StreamCall open = stream;
         if (open != null) {
             stream = null;

@@ -14,7 +14,7 @@ public interface WatchListener {
      */
     void events(long revision, List<Event> events);
 
-    /** The requested revisions are compacted. */
+    /** The requested revisions are compacted, or one is too large for the memory of either side. Only a new list gets past them. */
     void compacted(long compactRevision);
 
     /** The stream ended. The caller can watch again from the revision after the last one it received. */

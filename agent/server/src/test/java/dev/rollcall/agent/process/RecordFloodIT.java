@@ -48,9 +48,11 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that no registration, record or query ends a client agent with 96 MiB or a voter with 256 MiB, or fails a probe. */
-@LongTest(seconds = 150)
+@LongTest(seconds = 200)
 @SuppressWarnings("NullAway.Init")
 class RecordFloodIT {
     private static final String REGISTER = "/v1/agent/service/register";
@@ -192,6 +194,36 @@ class RecordFloodIT {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"40, 500000", "60000, 150", "50000, 10"})
+    void oneDeletionOfManyKeysEndsNoAgent(int keys, int length) throws Exception {
+        String record = RandomRecords.smallRecord("x", "i", metricsPort).encode();
+        Await.value(store.put(InstanceRecord.instanceKey("x", "i"), record));
+        int perTxn = length > 1_000 ? 1 : 100;
+        for (int first = 0; first < keys; first += perTxn) {
+            TxnRequest.Builder txn = TxnRequest.newBuilder();
+            for (int i = first; i < first + perTxn; i++) {
+                txn.addSuccess(RequestOp.newBuilder()
+                        .setRequestPut(
+                                PutRequest.newBuilder().setKey(Store.bytes(FOREIGN + i + "/" + "k".repeat(length)))));
+            }
+            Await.value(store.call(EtcdMethod.TXN, txn.build(), TxnResponse.parser()));
+        }
+        awaitInstances("x", true);
+
+        assertEquals(keys + 1, Await.value(delete(FOREIGN)).getDeleted());
+        awaitInstances("x", false);
+    }
+
+    private void awaitInstances(String service, boolean listed) {
+        for (LimitedAgent agent : List.of(voter, client)) {
+            Await.until(agent + " has the change", 60, () -> {
+                HttpResponse<String> response = agent.monitor.get("/v1/services/" + service);
+                return response.statusCode() < 500 && hasInstance(response) == listed;
+            });
+        }
+    }
+
     private void largeRecordsAreIgnored() throws Exception {
         for (int i = 0; i < 5; i++) {
             String record = RandomRecords.smallRecord("big", "i" + i, 1).encode();
@@ -322,7 +354,8 @@ class RecordFloodIT {
         client.restart();
         Await.value(delete(FOREIGN));
         for (LimitedAgent agent : List.of(voter, client)) {
-            Await.until("the table of " + agent + " has web", 60, () -> hasWeb(agent.monitor.get("/v1/services/web")));
+            Await.until(
+                    "the table of " + agent + " has web", 60, () -> hasInstance(agent.monitor.get("/v1/services/web")));
         }
     }
 
@@ -347,13 +380,13 @@ class RecordFloodIT {
             assertEquals(200, status(agent.monitor.port(), "/readyz"), agent::lastLines);
             HttpResponse<String> web = agent.monitor.get("/v1/services/web");
             boolean cut = web.statusCode() == 503 && web.body().contains("no memory");
-            assertTrue(cut || hasWeb(web), () -> agent + ": " + web.body());
+            assertTrue(cut || hasInstance(web), () -> agent + ": " + web.body());
             outcomes.merge(cut ? "web left out" : "web listed", 1, Integer::sum);
         }
         assertEquals(200, status(metricsPort, "/livez"));
     }
 
-    private static boolean hasWeb(HttpResponse<String> response) {
+    private static boolean hasInstance(HttpResponse<String> response) {
         return response.statusCode() == 200 && response.body().contains("\"port\":");
     }
 

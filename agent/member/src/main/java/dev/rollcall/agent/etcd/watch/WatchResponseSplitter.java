@@ -1,10 +1,8 @@
 package dev.rollcall.agent.etcd.watch;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import dev.rollcall.storage.api.WatchResponse;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -13,22 +11,22 @@ import java.util.List;
  */
 final class WatchResponseSplitter {
     /** The events of one response. */
-    record Page(List<ByteString> events, long lastRevision, boolean fragment) {
+    record Page(List<WatchedEvent> events, boolean withPrevious, long lastRevision, boolean fragment) {
         /**
          * Encodes {@code head} with these events. Written by hand, so that each event is encoded only once for all
          * watchers.
          */
         byte[] encode(WatchResponse head) {
             int sizeBytes = head.getSerializedSize();
-            for (ByteString event : events) {
-                sizeBytes += encodedBytes(event);
+            for (WatchedEvent event : events) {
+                sizeBytes += fieldBytes(event, withPrevious);
             }
             byte[] bytes = new byte[sizeBytes];
             CodedOutputStream out = CodedOutputStream.newInstance(bytes);
             try {
                 head.writeTo(out);
-                for (ByteString event : events) {
-                    out.writeBytes(WatchResponse.EVENTS_FIELD_NUMBER, event);
+                for (WatchedEvent event : events) {
+                    out.writeBytes(WatchResponse.EVENTS_FIELD_NUMBER, event.bytes(withPrevious));
                 }
                 out.checkNoSpaceLeft();
             } catch (IOException e) {
@@ -63,6 +61,26 @@ final class WatchResponseSplitter {
         this.fragmentBytes = fragmentBytes;
     }
 
+    /** Returns the number of events before the first revision whose events are too large together, without previous values. */
+    static int countWithin(List<WatchedEvent> events, long maxBytes) {
+        int first = 0;
+        long sizeBytes = 0;
+        for (int i = 0; i < events.size(); i++) {
+            WatchedEvent event = events.get(i);
+            if (event.revisionBytes() > maxBytes) {
+                if (event.revision() != events.get(first).revision()) {
+                    first = i;
+                    sizeBytes = 0;
+                }
+                sizeBytes += fieldBytes(event, false);
+                if (sizeBytes > maxBytes) {
+                    return first;
+                }
+            }
+        }
+        return events.size();
+    }
+
     boolean hasNext() {
         return at < events.size();
     }
@@ -78,7 +96,7 @@ final class WatchResponseSplitter {
     }
 
     Page next() {
-        List<ByteString> page = new ArrayList<>();
+        int first = at;
         long sizeBytes = 0;
         long last = nextRevision();
         while (at < events.size()) {
@@ -87,17 +105,15 @@ final class WatchResponseSplitter {
             // The last fragment of a revision must not contain events of the next one.
             boolean completed = withinRevision && nextRevision() != last;
             int limitBytes = splitRevision ? fragmentBytes : pageBytes;
-            if (!page.isEmpty() && (completed || sizeBytes + unitBytes > limitBytes)) {
+            if (at > first && (completed || sizeBytes + unitBytes > limitBytes)) {
                 break;
             }
             last = nextRevision();
-            for (; at < end; at++) {
-                page.add(events.get(at).bytes(withPrevious));
-            }
+            at = end;
             sizeBytes += unitBytes;
         }
         withinRevision = at < events.size() && nextRevision() == last;
-        return new Page(page, last, withinRevision);
+        return new Page(events.subList(first, at), withPrevious, last, withinRevision);
     }
 
     /** End of the next unit that must not be split: a revision, or one event if the revision is sent in fragments. */
@@ -114,12 +130,13 @@ final class WatchResponseSplitter {
     private long bytesBetween(int from, int to) {
         long sizeBytes = 0;
         for (int i = from; i < to; i++) {
-            sizeBytes += encodedBytes(events.get(i).bytes(withPrevious));
+            sizeBytes += fieldBytes(events.get(i), withPrevious);
         }
         return sizeBytes;
     }
 
-    private static int encodedBytes(ByteString event) {
-        return CodedOutputStream.computeBytesSize(WatchResponse.EVENTS_FIELD_NUMBER, event);
+    private static int fieldBytes(WatchedEvent event, boolean withPrevious) {
+        int size = event.size(withPrevious);
+        return CodedOutputStream.computeUInt32Size(WatchResponse.EVENTS_FIELD_NUMBER, size) + size;
     }
 }

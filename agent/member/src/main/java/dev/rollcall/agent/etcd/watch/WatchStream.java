@@ -319,6 +319,36 @@ public final class WatchStream extends ServedStream {
         if (watchers.get(watcher.id()) != watcher) {
             return through + 1;
         }
+        int count = WatchResponseSplitter.countWithin(events, limits.readResponseBytes());
+        if (count == events.size()) {
+            return sendPages(watcher, events, through);
+        }
+        long tooLarge = events.get(count).revision();
+        long next = sendPages(watcher, events.subList(0, count), tooLarge - 1);
+        if (next == tooLarge && !ended()) {
+            cancelBefore(watcher, tooLarge);
+        }
+        return next;
+    }
+
+    /**
+     * Cancels a watcher whose next revision is too large. Nothing may come between its fragments, so all would be in memory at once.
+     * It counts as compacted, because clients then list again; after other errors they ask for the same revision.
+     */
+    private void cancelBefore(Watcher watcher, long revision) {
+        watchers.remove(watcher.id());
+        unregister(watcher);
+        hub.remove(watcher);
+        String reason = "rollcall: the events of revision " + revision + " exceed " + limits.readResponseBytes()
+                + " bytes (heap / 8): list the keys again; delete fewer at once, or give the member more memory";
+        responses.report(context, "a watch", reason);
+        sendControl(response(hub.published(), watcher.id())
+                .setCanceled(true)
+                .setCompactRevision(revision + 1)
+                .setCancelReason(reason));
+    }
+
+    private long sendPages(Watcher watcher, List<WatchedEvent> events, long through) {
         int responseBytes = limits.watch().responseBytes();
         WatchResponseSplitter pages =
                 new WatchResponseSplitter(events, watcher, Math.min(PAGE_BYTES, responseBytes), responseBytes);

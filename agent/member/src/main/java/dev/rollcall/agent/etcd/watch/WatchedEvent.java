@@ -1,7 +1,7 @@
 package dev.rollcall.agent.etcd.watch;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.storage.api.Event;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.mvcc.RevisionEvents;
 import dev.rollcall.storage.mvcc.RevisionFeed;
@@ -16,22 +16,18 @@ import org.jspecify.annotations.Nullable;
 final class WatchedEvent {
     private final RevisionEvents revisionEvents;
     private final int index;
-    private final Event event;
-    private final byte[] keyBytes;
     private @Nullable ByteString withPrevious;
 
     private WatchedEvent(RevisionEvents revisionEvents, int index) {
         this.revisionEvents = revisionEvents;
         this.index = index;
-        this.event = revisionEvents.events().get(index);
-        this.keyBytes = event.getKv().getKey().toByteArray();
     }
 
     /** The events of these revisions in order. */
     static List<WatchedEvent> of(List<RevisionEvents> revisions) {
         List<WatchedEvent> all = new ArrayList<>();
         for (RevisionEvents one : revisions) {
-            for (int i = 0; i < one.events().size(); i++) {
+            for (int i = 0; i < one.size(); i++) {
                 all.add(new WatchedEvent(one, i));
             }
         }
@@ -42,22 +38,27 @@ final class WatchedEvent {
         return revisionEvents.revision();
     }
 
+    /** Size of the whole revision, including the keys that a watcher does not watch. */
+    long revisionBytes() {
+        return revisionEvents.sizeBytes();
+    }
+
     ByteString key() {
-        return event.getKv().getKey();
+        return UnsafeByteOperations.unsafeWrap(keyBytes());
     }
 
     /** The key as an array, which must not be changed. */
     byte[] keyBytes() {
-        return keyBytes;
+        return revisionEvents.key(index);
     }
 
     boolean isDelete() {
-        return event.getType() == Event.EventType.DELETE;
+        return revisionEvents.version(index) == 0;
     }
 
     /** Whether the previous value is still to be looked up. A put that creates its key has none. */
     boolean needsPrevious() {
-        return withPrevious == null && (isDelete() || event.getKv().getVersion() != 1);
+        return withPrevious == null && revisionEvents.version(index) != 1;
     }
 
     /**
@@ -69,7 +70,7 @@ final class WatchedEvent {
         long left = maxBytes;
         for (WatchedEvent event : events) {
             if (event.needsPrevious()) {
-                if (left <= 0 || !feed.isPreviousInMemory(event.keyBytes, event.revision())) {
+                if (left <= 0 || !feed.isPreviousInMemory(event.keyBytes(), event.revision())) {
                     return -1;
                 }
                 left -= event.resolve(feed);
@@ -85,18 +86,26 @@ final class WatchedEvent {
      */
     int resolve(RevisionFeed feed) {
         if (needsPrevious()) {
-            KeyValue previous = feed.previous(keyBytes, revision());
+            KeyValue previous = feed.previous(keyBytes(), revision());
             // The previous value is compacted. The API allows the event without it.
             withPrevious = previous == null
                     ? revisionEvents.encoded(index)
-                    : event.toBuilder().setPrevKv(previous).build().toByteString();
+                    : revisionEvents.event(index).toBuilder()
+                            .setPrevKv(previous)
+                            .build()
+                            .toByteString();
         }
-        return bytes(true).size();
+        return size(true);
     }
 
     /** Size of the previous value, after the lookup. */
     int previousBytes() {
-        return bytes(true).size() - revisionEvents.encoded(index).size();
+        return size(true) - size(false);
+    }
+
+    /** Size of {@link #bytes}. */
+    int size(boolean previous) {
+        return previous && withPrevious != null ? withPrevious.size() : revisionEvents.encodedBytes(index);
     }
 
     /** The encoded event, with or without the previous value. */

@@ -20,6 +20,8 @@ import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.CompactionResponse;
+import dev.rollcall.storage.api.DeleteRangeRequest;
+import dev.rollcall.storage.api.DeleteRangeResponse;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.RequestOp;
@@ -37,6 +39,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Requests and responses on a Watch stream. */
 class WatchStreamTest {
@@ -413,6 +417,32 @@ class WatchStreamTest {
         }
         assertEquals(List.of("k0", "k1", "k2", "k3", "k4", "k9"), keys);
         assertEquals(List.of(true, true, false, false), marks);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void revisionAboveTheLimitCountsAsCompacted(boolean fragments) {
+        for (int i = 0; i < 4; i++) {
+            local.put("k" + i + "x".repeat(300_000), "");
+        }
+        local.put("k", "before");
+        local.call(
+                EtcdMethod.DELETE_RANGE,
+                DeleteRangeRequest.newBuilder()
+                        .setKey(bytes("k"))
+                        .setRangeEnd(bytes("l"))
+                        .build(),
+                DeleteRangeResponse.getDefaultInstance());
+
+        create(watch("k").setRangeEnd(bytes("l")).setStartRevision(6).setFragment(fragments));
+        assertEquals(List.of(6L), revisions(next()));
+        WatchResponse cancelled = next();
+        assertTrue(cancelled.getCanceled());
+        assertEquals(8, cancelled.getCompactRevision());
+        assertTrue(cancelled.getCancelReason().contains("revision 7 exceed"), cancelled.getCancelReason());
+
+        create(watch("k").setRangeEnd(bytes("k3")).setStartRevision(7));
+        assertEquals(List.of(7L, 7L, 7L, 7L), revisions(next()), "only the watched keys count");
     }
 
     /** Writes one revision with five events, each two fifths of a page. */
