@@ -2,7 +2,7 @@
 An agent beside a service, as a native sidecar. Charts that depend on this one can use it, too:
 
   initContainers:
-    {{- include "rollcall.agent" (dict "image" "rollcall:0.2.0" "join" "rollcall.default.svc:2379" "service" "web" "port" 8080) | nindent 4 }}
+    {{- include "rollcall.agent" (dict "image" "rollcall:0.3.0" "join" "rollcall.default.svc:2379" "service" "web" "port" 8080) | nindent 4 }}
 
 With "certificates" true, the pod needs a volume "rollcall-certificates" with the files ca.crt, agent.crt and agent.key.
 With a "user", it needs a volume "rollcall-password" with the file "password".
