@@ -1,6 +1,5 @@
 package dev.rollcall.agent;
 
-import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.base.Signals;
 import dev.rollcall.agent.base.Version;
@@ -40,6 +39,7 @@ import dev.rollcall.agent.runtime.ShutdownSteps;
 import dev.rollcall.agent.runtime.ShutdownSteps.Step;
 import dev.rollcall.agent.runtime.SystemdNotifier;
 import dev.rollcall.net.Backoff;
+import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.sqlite.AddressFile;
 import dev.rollcall.storage.sqlite.DataDirectory;

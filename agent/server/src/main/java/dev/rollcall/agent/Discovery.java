@@ -2,7 +2,6 @@ package dev.rollcall.agent;
 
 import dev.rollcall.agent.access.AccessPolicy;
 import dev.rollcall.agent.access.Gate;
-import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.catalog.RegistryCapacity;
@@ -28,6 +27,7 @@ import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.agent.xds.XdsService;
+import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.check.ProbeProblems;

@@ -7,6 +7,7 @@ import dev.rollcall.agent.config.ConfiguredRole;
 import dev.rollcall.agent.http.discovery.AgentListRoutes;
 import dev.rollcall.agent.http.discovery.InstanceRoutes;
 import dev.rollcall.agent.metrics.Metrics;
+import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.agents.AgentList;
 import dev.rollcall.registry.agents.AgentRecord;
@@ -36,9 +37,6 @@ import java.util.function.Supplier;
  * agent that records the history also checks the external services and notes which agents have vanished.
  */
 final class RemoteOperations {
-    /** Share of the heap for one list of agents, and for the elected agent's view of them. */
-    private static final int HEAP_DIVISOR = 16;
-
     private final AgentConfig config;
     private final AgentRole role;
     private final History history;
@@ -76,7 +74,7 @@ final class RemoteOperations {
         this.reader = stores.reader();
         EventLoopExecutor loop = new EventLoopExecutor(vertx);
         EndpointTable table = registry.table();
-        long maxBytes = Runtime.getRuntime().maxMemory() / HEAP_DIVISOR;
+        long maxBytes = HeapShares.ofThisProcess().agentListBytes();
         this.external = new ExternalServices(loop, reader, table);
         ExternalChecker checker = new ExternalChecker(registry.services(), external);
         VanishedAgents agents = new VanishedAgents(loop, stores.own(), maxBytes);

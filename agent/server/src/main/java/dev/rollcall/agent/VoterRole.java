@@ -2,7 +2,6 @@ package dev.rollcall.agent;
 
 import dev.rollcall.agent.backup.BackupConfig;
 import dev.rollcall.agent.backup.Backups;
-import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.etcd.MemberBackend;
@@ -22,6 +21,7 @@ import dev.rollcall.agent.member.metrics.EtcdMetrics;
 import dev.rollcall.agent.member.metrics.EventMetrics;
 import dev.rollcall.agent.member.metrics.RequestDurations;
 import dev.rollcall.agent.metrics.Metrics;
+import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.member.MemberRow;

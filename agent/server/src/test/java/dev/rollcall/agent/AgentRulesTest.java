@@ -187,4 +187,13 @@ class AgentRulesTest {
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage(AGENT + "call..", "dev.rollcall.storage..");
+
+    /** The exceptions take no share: SQLite's cache is outside the heap, and a command reads etcd's files. */
+    @ArchTest
+    static final ArchRule ONE_TABLE_DIVIDES_THE_HEAP = noClasses()
+            .that()
+            .haveNameNotMatching(".*[.](HeapShares|SqliteFile|BoltFile)")
+            .should()
+            .callMethod(Runtime.class, "maxMemory")
+            .because("the sum of all shares must fit the heap: add a share to HeapShares");
 }

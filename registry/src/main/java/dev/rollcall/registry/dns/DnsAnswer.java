@@ -1,5 +1,6 @@
 package dev.rollcall.registry.dns;
 
+import dev.rollcall.net.heap.HeapShares;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
@@ -34,8 +35,7 @@ public record DnsAnswer(
     @Deprecated(since = "0.2.0")
     public static final int NXDOMAIN = 3;
 
-    /** Records that a response holds in memory at once. As JSON, one takes up to 2 KiB. */
-    private static final long MAX_RECORDS = Runtime.getRuntime().maxMemory() / 32_768;
+    private static final long MAX_RECORDS = HeapShares.ofThisProcess().dnsRecords();
 
     /**
      * Creates an answer.

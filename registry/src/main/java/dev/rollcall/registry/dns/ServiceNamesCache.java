@@ -1,5 +1,6 @@
 package dev.rollcall.registry.dns;
 
+import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.registry.table.ServiceView;
 import java.lang.ref.SoftReference;
 import java.util.Map;
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ServiceNamesCache {
     /** Memory of records and indexes. All are dropped when this much has been built. */
-    static final long MAX_BYTES = Runtime.getRuntime().maxMemory() / 16;
+    static final long MAX_BYTES = HeapShares.ofThisProcess().dnsCacheBytes();
 
     private static final int SERVICE_BYTES = 400;
 

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.model;
 
+import dev.rollcall.net.heap.HeapShares;
 import java.util.List;
 import java.util.Map;
 import org.apiguardian.api.API;
@@ -25,8 +26,7 @@ public final class Footprint {
     /** The definition, its record and its endpoint. After a start, all of them are written at once. */
     private static final int COPIES = 3;
 
-    private static final long REGISTRATION_BYTES =
-            Math.max(2 << 20, Math.min(Runtime.getRuntime().maxMemory() / 16, 32 << 20));
+    private static final long REGISTRATION_BYTES = HeapShares.ofThisProcess().registrationBytes();
 
     private Footprint() {}
 

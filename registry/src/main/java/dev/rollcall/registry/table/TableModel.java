@@ -1,5 +1,6 @@
 package dev.rollcall.registry.table;
 
+import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue.Change;
@@ -40,7 +41,7 @@ final class TableModel {
     private final RecordReader records = new RecordReader();
     private final ServiceViews views = new ServiceViews();
     private TableSpace space = new TableSpace();
-    private volatile long maxBytes = Runtime.getRuntime().maxMemory() / 4;
+    private volatile long maxBytes = HeapShares.ofThisProcess().libraryTableBytes();
     private volatile long bytes;
     private volatile long ordinaryBytes;
     private volatile int ordinaryInstances;

@@ -7,6 +7,7 @@ import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.WatchCreateRequest;
@@ -25,8 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClientWatchStream implements StreamSink {
     /** Limit of the events that are delivered together. One request can delete all keys of a store that is larger than this heap. */
-    private static final long MAX_PENDING_BYTES =
-            Math.max(4 << 20, Runtime.getRuntime().maxMemory() / 16);
+    private static final long MAX_PENDING_BYTES = HeapShares.ofThisProcess().revisionEventBytes();
 
     /** The objects of a parsed event. */
     private static final int EVENT_BYTES = 160;

@@ -7,6 +7,7 @@ import dev.rollcall.agent.call.PartsReceiver;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Context;
@@ -62,7 +63,12 @@ public final class EndpointClient implements Backend {
 
     /** Creates a client that connects on its first call. */
     public EndpointClient(Vertx vertx, Endpoint endpoint, ClientOptions options) {
-        this(vertx, endpoint, options, new ReceiveMemory(Runtime.getRuntime().maxMemory()), ms -> {});
+        this(
+                vertx,
+                endpoint,
+                options,
+                new ReceiveMemory(HeapShares.ofThisProcess().heapBytes()),
+                ms -> {});
     }
 
     /**

@@ -3,6 +3,7 @@ package dev.rollcall.agent.client;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.KeyValue;
@@ -21,8 +22,8 @@ public final class RangeScan {
     static final int PAGE_BYTES = 512 << 10;
 
     /** Many small values can be followed by large ones. Their page is in memory twice, as a message and parsed. */
-    private static final CallContext SEVERAL_KEYS = CallContext.INTERNAL.withMaxResponseBytes((int)
-            Math.max(2 * PAGE_BYTES, Math.min(Runtime.getRuntime().maxMemory() / 32, 8 * PAGE_BYTES)));
+    private static final CallContext SEVERAL_KEYS = CallContext.INTERNAL.withMaxResponseBytes(
+            (int) Math.max(2 * PAGE_BYTES, Math.min(HeapShares.ofThisProcess().listPageBytes(), 8 * PAGE_BYTES)));
 
     private final EtcdClient client;
     private final boolean omitsLargeValues;

@@ -6,6 +6,7 @@ import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Context;
@@ -80,7 +81,7 @@ public final class Upstream implements Backend {
      * @param random source of that choice and of the retry jitter
      */
     public Upstream(Vertx vertx, List<Endpoint> endpoints, ClientOptions options, Random random) {
-        this(vertx, endpoints, options, random, Runtime.getRuntime().maxMemory());
+        this(vertx, endpoints, options, random, HeapShares.ofThisProcess().heapBytes());
     }
 
     /**

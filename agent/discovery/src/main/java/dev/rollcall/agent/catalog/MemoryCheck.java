@@ -1,6 +1,7 @@
 package dev.rollcall.agent.catalog;
 
 import com.sun.management.OperatingSystemMXBean;
+import dev.rollcall.net.heap.HeapShares;
 import java.lang.management.ManagementFactory;
 import org.jspecify.annotations.Nullable;
 
@@ -17,7 +18,8 @@ final class MemoryCheck {
     /** Returns why there is not enough memory; null if there is. */
     static @Nullable String obstacle() {
         if (ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system) {
-            return obstacle(system.getTotalMemorySize(), Runtime.getRuntime().maxMemory());
+            return obstacle(
+                    system.getTotalMemorySize(), HeapShares.ofThisProcess().heapBytes());
         }
         return null;
     }

@@ -2,6 +2,7 @@ package dev.rollcall.agent.dns;
 
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.net.HostAddress;
+import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.registry.dns.DnsCatalog;
 import dev.rollcall.registry.dns.DnsQuery;
 import dev.rollcall.registry.dns.DnsResolver;
@@ -43,7 +44,6 @@ public final class DnsServer {
     /** Maximum memory of a connection: unsent responses and the next query. */
     private static final int CONNECTION_BYTES = 160 << 10;
 
-    private static final int HEAP_SHARE = 16;
     private static final int IDLE_SECONDS = 10;
     /** Longer datagrams are truncated and then rejected as malformed. */
     private static final int DATAGRAM_BYTES = 1_500;
@@ -99,7 +99,7 @@ public final class DnsServer {
     }
 
     private static int maxConnections() {
-        return (int) Math.min(MAX_CONNECTIONS, Runtime.getRuntime().maxMemory() / HEAP_SHARE / CONNECTION_BYTES);
+        return (int) Math.min(MAX_CONNECTIONS, HeapShares.ofThisProcess().dnsConnectionBytes() / CONNECTION_BYTES);
     }
 
     /**

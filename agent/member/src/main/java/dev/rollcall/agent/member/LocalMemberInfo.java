@@ -5,6 +5,7 @@ import dev.rollcall.agent.member.apply.ApplyLoop;
 import dev.rollcall.agent.member.consensus.Consensus;
 import dev.rollcall.agent.member.membership.MemberFiles;
 import dev.rollcall.agent.member.membership.StoreIdentity;
+import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.sqlite.SqliteSnapshots;
@@ -15,11 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** {@link MemberInfo} of the local member. */
 final class LocalMemberInfo implements MemberInfo {
-    /**
-     * A third of the heap: while a snapshot is installed there are two indexes, and values and requests in flight need
-     * the rest.
-     */
-    private static final long INDEX_QUOTA_BYTES = Runtime.getRuntime().maxMemory() / 3;
+    private static final long INDEX_QUOTA_BYTES = HeapShares.ofThisProcess().indexBytes();
 
     private final MemberFiles files;
     private final StoreIdentity store;

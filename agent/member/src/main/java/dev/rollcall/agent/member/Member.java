@@ -1,6 +1,5 @@
 package dev.rollcall.agent.member;
 
-import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.member.api.LeaderMover;
 import dev.rollcall.agent.member.api.MemberConfig;
@@ -36,6 +35,7 @@ import dev.rollcall.agent.peer.DirectoryBindings;
 import dev.rollcall.agent.peer.PeerIdentity;
 import dev.rollcall.agent.peer.PeerTls;
 import dev.rollcall.agent.peer.Peers;
+import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.raft.core.RaftConfig;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;

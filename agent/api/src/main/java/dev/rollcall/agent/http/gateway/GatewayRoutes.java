@@ -1,6 +1,5 @@
 package dev.rollcall.agent.http.gateway;
 
-import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.Caller;
@@ -21,6 +20,7 @@ import dev.rollcall.agent.http.PartStream;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Future;

@@ -14,6 +14,7 @@ import dev.rollcall.agent.http.consul.common.ConsulErrors;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.consul.common.JsonBody;
 import dev.rollcall.agent.http.consul.query.TableQueries;
+import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.agents.NodeList;
 import dev.rollcall.registry.local.ExternalNodes;
@@ -73,7 +74,7 @@ public final class ConsulRoutes {
             "snapshot");
 
     private final BodyReader bodies =
-            new BodyReader(new BodyMemory(Runtime.getRuntime().maxMemory() / 32), MAX_BODY_BYTES);
+            new BodyReader(new BodyMemory(HeapShares.ofThisProcess().consulRequestBytes()), MAX_BODY_BYTES);
     private final ListResponses lists;
     private final Gate gate;
     private final String hostName;

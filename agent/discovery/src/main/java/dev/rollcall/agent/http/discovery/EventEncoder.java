@@ -1,6 +1,6 @@
 package dev.rollcall.agent.http.discovery;
 
-import dev.rollcall.agent.base.HeapShares;
+import dev.rollcall.net.heap.HeapShares;
 import io.vertx.core.buffer.Buffer;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;

@@ -11,6 +11,7 @@ import dev.rollcall.agent.http.Problem;
 import dev.rollcall.agent.http.RequestFailures;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
+import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.registry.local.ExternalService;
 import dev.rollcall.registry.local.ExternalServices;
 import dev.rollcall.registry.local.InstanceRequests;
@@ -61,7 +62,7 @@ public final class InstanceRoutes {
     private final String agent;
     private final Gate gate;
     private final BodyReader bodies =
-            new BodyReader(new BodyMemory(Runtime.getRuntime().maxMemory() / 64), MAX_BODY_BYTES);
+            new BodyReader(new BodyMemory(HeapShares.ofThisProcess().instanceRequestBytes()), MAX_BODY_BYTES);
 
     /** @param agent name of this agent */
     public InstanceRoutes(InstanceRequests requests, ExternalServices external, String agent, Gate gate) {

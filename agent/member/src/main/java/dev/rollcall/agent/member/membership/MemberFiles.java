@@ -1,12 +1,12 @@
 package dev.rollcall.agent.member.membership;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.agent.member.api.MemberRemovedException;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.peer.ClusterInfo;
+import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.EntryKind;
 import dev.rollcall.raft.driver.RecoveredLog;

@@ -2,7 +2,6 @@ package dev.rollcall.agent.config.flags;
 
 import dev.rollcall.agent.backup.BackupConfig;
 import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.base.HeapShares;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfiguredRole;
@@ -16,6 +15,7 @@ import dev.rollcall.agent.grpc.KeepaliveTimes;
 import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.agent.member.api.MemberConfig.AutoCompaction;
 import dev.rollcall.agent.net.HostAddress;
+import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.net.text.HostNames;
 import dev.rollcall.net.text.TextFile;
 import dev.rollcall.registry.dns.DerivedLabel;

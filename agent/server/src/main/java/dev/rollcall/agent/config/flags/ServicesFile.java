@@ -4,6 +4,7 @@ import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.config.ServiceFiles;
 import dev.rollcall.agent.config.ServiceSource;
 import dev.rollcall.agent.config.consul.ConfigDirs;
+import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.registry.local.NodeSettings;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
@@ -74,7 +75,8 @@ final class ServicesFile {
             if (files == null && configDirs == null) {
                 warnings.add("this agent has no --services-file or --config-dir, so there is nothing to read");
             }
-            ServiceFiles reader = ServiceFiles.atReload(Runtime.getRuntime().maxMemory());
+            ServiceFiles reader =
+                    ServiceFiles.atReload(HeapShares.ofThisProcess().heapBytes());
             return withConfigDirs(reader, reloadServices(reader, warnings), warnings);
         }
 

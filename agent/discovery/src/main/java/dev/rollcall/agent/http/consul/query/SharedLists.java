@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.consul.query;
 
+import dev.rollcall.net.heap.HeapShares;
 import io.vertx.core.buffer.Buffer;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SharedLists {
     /** Maximum size of all lists; the least recently used ones are dropped. */
-    static final int MAX_BYTES = (int) Math.min(4 << 20, Runtime.getRuntime().maxMemory() / 32);
+    static final int MAX_BYTES = (int) HeapShares.ofThisProcess().sharedListBytes();
     /** Longer lists are encoded for each client. */
     static final int MAX_LIST_BYTES = MAX_BYTES / 4;
 

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.base;
+package dev.rollcall.net.heap;
 
 /**
  * Maximum heap use of each part of the agent. Large heaps use fixed sizes; small heaps are divided proportionally.
@@ -127,6 +127,71 @@ public record HeapShares(long heapBytes, long acceptedRequestBytes) {
     /** Responses of the JSON gateway that are being sent. */
     public long gatewayResponseBytes() {
         return heapBytes / 16;
+    }
+
+    /** The index of the store. While a snapshot is installed there are two. */
+    public long indexBytes() {
+        return heapBytes / 3;
+    }
+
+    /** Instances in the endpoint table of a program that embeds the registry. */
+    public long libraryTableBytes() {
+        return heapBytes / 4;
+    }
+
+    /** Services that register themselves with this agent. */
+    public long registrationBytes() {
+        return Math.max(2 * MIB, Math.min(heapBytes / 16, 32 * MIB));
+    }
+
+    /** Each collection of the history. */
+    public long historyBytes() {
+        return heapBytes / 16;
+    }
+
+    /** One list of agents, and the elected agent's view of them. */
+    public long agentListBytes() {
+        return heapBytes / 16;
+    }
+
+    /** Bodies of requests for instances of other agents. */
+    public long instanceRequestBytes() {
+        return heapBytes / 64;
+    }
+
+    /** Request bodies of Consul's API. */
+    public long consulRequestBytes() {
+        return heapBytes / 32;
+    }
+
+    /** Encoded lists of Consul's API that are kept for further clients. */
+    public long sharedListBytes() {
+        return Math.min(4 * MIB, heapBytes / 32);
+    }
+
+    /** Cached DNS records. They are softly referenced. */
+    public long dnsCacheBytes() {
+        return heapBytes / 16;
+    }
+
+    /** TCP connections of DNS clients. */
+    public long dnsConnectionBytes() {
+        return heapBytes / 16;
+    }
+
+    /** Number of records that a DNS response holds in memory at once. As JSON, one takes up to 2 KiB. */
+    public long dnsRecords() {
+        return heapBytes / 32_768;
+    }
+
+    /** One page of a list that the etcd client reads. */
+    public long listPageBytes() {
+        return heapBytes / 32;
+    }
+
+    /** Events of one revision that the etcd client delivers together. */
+    public long revisionEventBytes() {
+        return Math.max(4 * MIB, heapBytes / 16);
     }
 
     /** Number of open calls and streams of all clients. */
