@@ -17,11 +17,11 @@ spec:
       enableServiceLinks: false
       initContainers:
         - name: rollcall
-          image: rollcall:0.3.0
+          image: "rollcall:0.3.0"
           restartPolicy: Always
           env:
             - { name: ROLLCALL_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
-            - { name: ROLLCALL_JOIN, value: rollcall:2379 }
+            - { name: ROLLCALL_JOIN, value: "rollcall:2379" }
             - { name: ROLLCALL_APP_NAME, value: "web" }
             - { name: ROLLCALL_APP_PORT, value: "8080" }
             - { name: ROLLCALL_LISTEN_CLIENT_URLS, value: "http://localhost:2379" }

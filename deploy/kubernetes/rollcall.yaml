@@ -3,15 +3,15 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: rollcall
+  name: "rollcall"
   labels:
     app.kubernetes.io/name: rollcall
-    app.kubernetes.io/instance: rollcall
+    app.kubernetes.io/instance: "rollcall"
 spec:
   podSelector:
     matchLabels:
       app.kubernetes.io/name: rollcall
-      app.kubernetes.io/instance: rollcall
+      app.kubernetes.io/instance: "rollcall"
   policyTypes: [Ingress]
   ingress:
     - ports: [{ port: client }, { port: metrics }]
@@ -20,22 +20,22 @@ spec:
         - podSelector:
             matchLabels:
               app.kubernetes.io/name: rollcall
-              app.kubernetes.io/instance: rollcall
+              app.kubernetes.io/instance: "rollcall"
 ---
 # Source: rollcall/templates/voters.yaml
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: rollcall
+  name: "rollcall"
   labels:
     app.kubernetes.io/name: rollcall
-    app.kubernetes.io/instance: rollcall
+    app.kubernetes.io/instance: "rollcall"
 spec:
   maxUnavailable: 1
   selector:
     matchLabels:
       app.kubernetes.io/name: rollcall
-      app.kubernetes.io/instance: rollcall
+      app.kubernetes.io/instance: "rollcall"
 ---
 # Source: rollcall/templates/voters.yaml
 # Gives each voter a stable name. Members must find each other before they are ready.
@@ -45,13 +45,13 @@ metadata:
   name: rollcall-peers
   labels:
     app.kubernetes.io/name: rollcall
-    app.kubernetes.io/instance: rollcall
+    app.kubernetes.io/instance: "rollcall"
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector:
     app.kubernetes.io/name: rollcall
-    app.kubernetes.io/instance: rollcall
+    app.kubernetes.io/instance: "rollcall"
   ports:
     - { name: client, port: 2379 }
     - { name: peer, port: 2380 }
@@ -62,14 +62,14 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: rollcall
+  name: "rollcall"
   labels:
     app.kubernetes.io/name: rollcall
-    app.kubernetes.io/instance: rollcall
+    app.kubernetes.io/instance: "rollcall"
 spec:
   selector:
     app.kubernetes.io/name: rollcall
-    app.kubernetes.io/instance: rollcall
+    app.kubernetes.io/instance: "rollcall"
   ports:
     - { name: client, port: 2379 }
 ---
@@ -77,10 +77,10 @@ spec:
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: rollcall
+  name: "rollcall"
   labels:
     app.kubernetes.io/name: rollcall
-    app.kubernetes.io/instance: rollcall
+    app.kubernetes.io/instance: "rollcall"
 spec:
   serviceName: rollcall-peers
   replicas: 3
@@ -89,12 +89,12 @@ spec:
   selector:
     matchLabels:
       app.kubernetes.io/name: rollcall
-      app.kubernetes.io/instance: rollcall
+      app.kubernetes.io/instance: "rollcall"
   template:
     metadata:
       labels:
         app.kubernetes.io/name: rollcall
-        app.kubernetes.io/instance: rollcall
+        app.kubernetes.io/instance: "rollcall"
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -109,7 +109,7 @@ spec:
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: rollcall
-              app.kubernetes.io/instance: rollcall
+              app.kubernetes.io/instance: "rollcall"
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
@@ -117,10 +117,10 @@ spec:
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: rollcall
-              app.kubernetes.io/instance: rollcall
+              app.kubernetes.io/instance: "rollcall"
       containers:
         - name: rollcall
-          image: rollcall:0.3.0
+          image: "rollcall:0.3.0"
           imagePullPolicy: IfNotPresent
           env:
             - { name: NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
@@ -162,4 +162,4 @@ spec:
     - metadata: { name: data }
       spec:
         accessModes: [ReadWriteOnce]
-        resources: { requests: { storage: 8Gi } }
+        resources: { requests: { storage: "8Gi" } }

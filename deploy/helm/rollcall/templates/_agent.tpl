@@ -4,18 +4,23 @@ An agent beside a service, as a native sidecar. Charts that depend on this one c
   initContainers:
     {{- include "rollcall.agent" (dict "image" "rollcall:0.3.0" "join" "rollcall.default.svc:2379" "service" "web" "port" 8080) | nindent 4 }}
 
+"join" is a list of addresses, or a text with commas between them.
 With "certificates" true, the pod needs a volume "rollcall-certificates" with the files ca.crt, agent.crt and agent.key.
 With a "user", it needs a volume "rollcall-password" with the file "password".
 "environment" is a dictionary of more variables, and "volumeMounts" a list of more mounts.
 */}}
 {{- define "rollcall.agent" -}}
+{{- $join := list -}}
+{{- range regexFindAll "[^,\\s\"']+" (join "," .join) -1 -}}
+{{- $join = append $join (ternary . (print "https://" .) (or (not $.certificates) (contains "://" .))) -}}
+{{- end -}}
 - name: rollcall
-  image: {{ .image }}
+  image: {{ required "rollcall.agent needs an image" .image | quote }}
   restartPolicy: Always
   env:
     - { name: ROLLCALL_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
-    - { name: ROLLCALL_JOIN, value: {{ ternary "https://" "" (.certificates | default false) }}{{ .join }} }
-    - { name: ROLLCALL_APP_NAME, value: {{ .service | quote }} }
+    - { name: ROLLCALL_JOIN, value: {{ join "," $join | quote }} }
+    - { name: ROLLCALL_APP_NAME, value: {{ include "rollcall.text" .service }} }
     - { name: ROLLCALL_APP_PORT, value: {{ .port | quote }} }
     - { name: ROLLCALL_LISTEN_CLIENT_URLS, value: "http://localhost:2379" }
     - { name: ROLLCALL_LISTEN_METRICS_URLS, value: "http://0.0.0.0:2381" }
@@ -23,11 +28,11 @@ With a "user", it needs a volume "rollcall-password" with the file "password".
     - { name: ROLLCALL_CERTS_DIR, value: /certificates }
     {{- end }}
     {{- if .user }}
-    - { name: ROLLCALL_AGENT_USER, value: {{ .user | quote }} }
+    - { name: ROLLCALL_AGENT_USER, value: {{ include "rollcall.text" .user }} }
     - { name: ROLLCALL_AGENT_PASSWORD_FILE, value: /password/password }
     {{- end }}
     {{- range $name, $value := .environment }}
-    - { name: {{ $name }}, value: {{ $value | quote }} }
+    - { name: {{ $name | quote }}, value: {{ include "rollcall.text" $value }} }
     {{- end }}
   ports:
     - { name: metrics, containerPort: 2381 }

@@ -1,9 +1,12 @@
 {{/* The name of the StatefulSet and the Service, and the prefix of all other names. */}}
 {{- define "rollcall.name" }}{{ .Values.fullnameOverride | default .Release.Name }}{{ end }}
 
+{{/* A value as a string of YAML. Helm reads numbers as floats, and "quote" alone turns 8000000 into "8e+06". */}}
+{{- define "rollcall.text" }}{{ ternary (toJson .) . (kindIs "float64" .) | quote }}{{ end }}
+
 {{- define "rollcall.labels" -}}
 app.kubernetes.io/name: rollcall
-app.kubernetes.io/instance: {{ include "rollcall.name" . }}
+app.kubernetes.io/instance: {{ include "rollcall.name" . | quote }}
 {{- end }}
 
 {{/* The value of --initial-cluster. Pods have stable names in the headless Service. */}}
@@ -36,7 +39,7 @@ items: # the other keys belong on voters
 {{- define "rollcall.authCommand" -}}
 {{- $root := index . 0 -}}
 - name: {{ index . 1 }}
-  image: {{ $root.Values.image }}
+  image: {{ $root.Values.image | quote }}
   imagePullPolicy: {{ $root.Values.imagePullPolicy }}
   command: [/opt/rollcall/bin/rollcall, auth, {{ index . 2 }}, --directory=/passwords]
   env:

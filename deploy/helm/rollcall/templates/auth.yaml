@@ -19,7 +19,7 @@ metadata:
   annotations:
     helm.sh/resource-policy: keep # like the volumes, whose store has the user
 data:
-  password: {{ if $existing }}{{ $existing.data.password }}{{ else }}{{ randAlphaNum 32 | b64enc }}{{ end }}
+  password: {{ if $existing }}{{ $existing.data.password | quote }}{{ else }}{{ randAlphaNum 32 | b64enc | quote }}{{ end }}
 {{- end }}
 {{- end }}
 ---
@@ -43,7 +43,7 @@ spec:
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets:
         {{- range . }}
-        - name: {{ . }}
+        - name: {{ . | quote }}
         {{- end }}
       {{- end }}
       {{- with .Values.auth.services }}
@@ -65,7 +65,7 @@ spec:
         {{- if .Values.certificates }}
         - name: certificates
           secret:
-            secretName: {{ .Values.certificates }}
+            secretName: {{ .Values.certificates | quote }}
             defaultMode: 0440
             {{- include "rollcall.agentCertificates" . | nindent 12 }}
         {{- end }}

@@ -46,7 +46,7 @@ spec:
         {{- if .Values.certificates }}
         - name: rollcall-certificates
           secret:
-            secretName: {{ .Values.certificates }}
+            secretName: {{ .Values.certificates | quote }}
             {{- include "rollcall.agentCertificates" . | nindent 12 }}
         {{- end }}
         {{- if (.Values.auth).enabled }}

@@ -3,7 +3,7 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ include "rollcall.name" . }}
+  name: {{ include "rollcall.name" . | quote }}
   labels:
     {{- include "rollcall.labels" . | nindent 4 }}
 spec:
@@ -33,7 +33,7 @@ spec:
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets:
         {{- range . }}
-        - name: {{ . }}
+        - name: {{ . | quote }}
         {{- end }}
       {{- end }}
       {{- include "rollcall.placement" . }}
@@ -59,7 +59,7 @@ spec:
               {{- include "rollcall.labels" . | nindent 14 }}
       containers:
         - name: rollcall
-          image: {{ .Values.image }}
+          image: {{ .Values.image | quote }}
           imagePullPolicy: {{ .Values.imagePullPolicy }}
           env:
             - { name: NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
@@ -82,7 +82,7 @@ spec:
             - { name: ROLLCALL_AGENT_PASSWORD_FILE, value: /password/password }
             {{- end }}
             {{- range $name, $value := .Values.environment }}
-            - { name: {{ $name }}, value: {{ $value | quote }} }
+            - { name: {{ $name }}, value: {{ include "rollcall.text" $value }} }
             {{- end }}
           ports:
             - { name: client, containerPort: 2379 }
@@ -110,7 +110,7 @@ spec:
       {{- if or .Values.certificates $auth.enabled .Values.extraVolumes }}
       volumes:
         {{- if .Values.certificates }}
-        - { name: certificates, secret: { secretName: {{ .Values.certificates }}, defaultMode: 0440 } }
+        - { name: certificates, secret: { secretName: {{ .Values.certificates | quote }}, defaultMode: 0440 } }
         {{- end }}
         {{- if $auth.enabled }}
         - { name: password, secret: { secretName: {{ include "rollcall.name" . }}-user-rollcall-voter, defaultMode: 0440 } }
@@ -124,9 +124,9 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.storage.className }}
-        storageClassName: {{ . }}
+        storageClassName: {{ . | quote }}
         {{- end }}
-        resources: { requests: { storage: {{ .Values.storage.size }} } }
+        resources: { requests: { storage: {{ .Values.storage.size | quote }} } }
 ---
 # Gives each voter a stable name. Members must find each other before they are ready.
 apiVersion: v1
@@ -149,7 +149,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "rollcall.name" . }}
+  name: {{ include "rollcall.name" . | quote }}
   labels:
     {{- include "rollcall.labels" . | nindent 4 }}
   {{- with .Values.serviceAnnotations }}
@@ -165,7 +165,7 @@ spec:
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ include "rollcall.name" . }}
+  name: {{ include "rollcall.name" . | quote }}
   labels:
     {{- include "rollcall.labels" . | nindent 4 }}
 spec:
@@ -178,7 +178,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "rollcall.name" . }}
+  name: {{ include "rollcall.name" . | quote }}
   labels:
     {{- include "rollcall.labels" . | nindent 4 }}
 spec:
