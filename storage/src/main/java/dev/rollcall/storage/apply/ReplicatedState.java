@@ -11,6 +11,7 @@ import dev.rollcall.raft.core.Membership;
 import dev.rollcall.storage.api.AlarmRequest;
 import dev.rollcall.storage.api.AlarmResponse;
 import dev.rollcall.storage.api.AlarmType;
+import dev.rollcall.storage.api.AuthRoleGrantPermissionRequest;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.CompactionResponse;
 import dev.rollcall.storage.api.DeleteRangeRequest;
@@ -20,11 +21,13 @@ import dev.rollcall.storage.api.LeaseRevokeRequest;
 import dev.rollcall.storage.api.LeaseRevokeResponse;
 import dev.rollcall.storage.api.Member;
 import dev.rollcall.storage.api.MemberUpdateRequest;
+import dev.rollcall.storage.api.Permission;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.auth.AuthTable;
 import dev.rollcall.storage.auth.Principal;
 import dev.rollcall.storage.auth.RequestAccess;
+import dev.rollcall.storage.auth.ServiceRanges;
 import dev.rollcall.storage.lease.LeaseExpiry;
 import dev.rollcall.storage.lease.LeaseTable;
 import dev.rollcall.storage.lease.Lessor;
@@ -93,6 +96,14 @@ public final class ReplicatedState {
         auth.restore(image.auth());
         image.forEachRow(writer::restore);
         writer.finishRestore(meta);
+        auth.state()
+                .roles()
+                .values()
+                .forEach(role -> role.getKeyPermissionList().forEach(this::trackUsage));
+    }
+
+    private void trackUsage(Permission granted) {
+        ServiceRanges.of(granted).forEach(kv.usage()::track);
     }
 
     /** Restores the state from a state file. Entries above its {@code applied} index must be applied next. */
@@ -230,7 +241,9 @@ public final class ReplicatedState {
             case LEASE_GRANT -> {
                 LeaseGrantRequest request = LeaseGrantRequest.parseFrom(body);
                 admission.checkAddition();
-                return leaseCommands.grant(request, entry.index());
+                MessageLite granted = leaseCommands.grant(request, entry.index());
+                leases.setOwner(request.getID(), principal.user());
+                return granted;
             }
             case LEASE_REVOKE -> {
                 LeaseRevokeRequest request = LeaseRevokeRequest.parseFrom(body);
@@ -253,6 +266,11 @@ public final class ReplicatedState {
             case MEMBER_UPDATE -> {
                 return memberCommands.update(MemberUpdateRequest.parseFrom(body));
             }
+            case ROLE_GRANT_PERMISSION -> {
+                MessageLite granted = authCommands.execute(command.kind(), body, principal, entry.index());
+                trackUsage(AuthRoleGrantPermissionRequest.parseFrom(body).getPerm());
+                return granted;
+            }
             case AUTH_ENABLE,
                     AUTH_DISABLE,
                     USER_ADD,
@@ -262,7 +280,6 @@ public final class ReplicatedState {
                     USER_REVOKE_ROLE,
                     ROLE_ADD,
                     ROLE_DELETE,
-                    ROLE_GRANT_PERMISSION,
                     ROLE_REVOKE_PERMISSION,
                     TOKEN_CREATE,
                     TOKEN_REVOKE,

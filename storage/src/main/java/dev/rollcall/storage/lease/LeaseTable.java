@@ -21,7 +21,7 @@ public final class LeaseTable {
     private static final byte[] INSTANCES = "rollcall/instances/".getBytes(StandardCharsets.US_ASCII);
 
     /** Measured heap use of a lease, here and in the leader's {@link Lessor}. */
-    private static final int LEASE_BYTES = 340;
+    public static final int LEASE_BYTES = 340;
 
     /** Heap use of an attached key, from the object layout. */
     private static final int KEY_BYTES = 60;
@@ -32,6 +32,8 @@ public final class LeaseTable {
         private final ConcurrentSkipListSet<byte[]> keys = new ConcurrentSkipListSet<>(Arrays::compareUnsigned);
         /** Tick of the {@link Lessor}, which alone writes it. Meaningless unless this member is the leader. */
         volatile long deadline;
+
+        private @Nullable String owner;
 
         private Lease(LeaseRow row) {
             this.row = row;
@@ -49,6 +51,8 @@ public final class LeaseTable {
     private volatile ConcurrentSkipListMap<Long, Lease> leases = new ConcurrentSkipListMap<>();
     private final LeaseCounts counts = new LeaseCounts();
     private final AtomicLong bytes = new AtomicLong();
+    /** Number of leases by user. Owners are not stored, so leases from a state file have none. */
+    private final ConcurrentSkipListMap<String, Integer> owned = new ConcurrentSkipListMap<>();
 
     /** The lease and its current keys, or null. */
     public @Nullable LeaseView view(long id) {
@@ -124,6 +128,17 @@ public final class LeaseTable {
         bytes.addAndGet(LEASE_BYTES);
     }
 
+    /** Notes the user that was granted a new lease. */
+    public void setOwner(long id, String user) {
+        owned.merge(user, 1, Integer::sum);
+        existing(id).owner = owned.ceilingKey(user); // one string for all its leases
+    }
+
+    /** Number of a user's leases that were granted since the state was loaded. */
+    public int countOwnedBy(String user) {
+        return owned.getOrDefault(user, 0);
+    }
+
     /** Removes a lease. Its keys must have been deleted before. */
     public void remove(long id) {
         Lease removed = leases.remove(id);
@@ -131,11 +146,15 @@ public final class LeaseTable {
             throw new IllegalStateException("lease " + id + " is unknown, or still has keys");
         }
         bytes.addAndGet(-LEASE_BYTES);
+        if (removed.owner != null) {
+            owned.computeIfPresent(removed.owner, (user, count) -> count == 1 ? null : count - 1);
+        }
     }
 
     /** Replaces the content with that of another table, which must not be used afterwards. Apply thread. */
     public void adopt(LeaseTable next) {
         leases = next.leases;
+        owned.clear();
         bytes.set(next.bytes());
     }
 

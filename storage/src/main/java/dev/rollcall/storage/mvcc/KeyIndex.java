@@ -46,6 +46,10 @@ final class KeyIndex {
         return ordered.between(range.from(), range.to());
     }
 
+    Iterable<KeyHistory> between(byte[] from, byte @Nullable [] to) {
+        return ordered.between(from, to);
+    }
+
     Iterable<KeyHistory> all() {
         return ordered;
     }

@@ -1,6 +1,7 @@
 package dev.rollcall.storage.mvcc;
 
 import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.mvcc.RangeUsage.Size;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -9,12 +10,13 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class KvContent {
     /** Measured heap use of a key in the index, without its bytes. */
-    private static final int KEY_BYTES = 80;
+    static final int KEY_BYTES = 80;
 
     /** Measured heap use of a revision, without its value. */
-    private static final int REVISION_BYTES = 74;
+    static final int REVISION_BYTES = 74;
 
     final KeyIndex index = new KeyIndex();
+    final RangeUsage usage = new RangeUsage(index);
     final RevisionLog log = new RevisionLog();
     final ValueCache values;
     final ReadPins pins = new ReadPins();
@@ -67,7 +69,7 @@ final class KvContent {
         if (wasLive == newest.tombstone()) {
             liveKeys.addAndGet(wasLive ? -1 : 1);
         }
-        indexBytes.addAndGet(REVISION_BYTES + (owner.isEmpty() ? KEY_BYTES + owner.key.length : 0));
+        count(newest, 1);
         owner.append(newest);
         log.append(newest, checksum);
     }
@@ -76,11 +78,19 @@ final class KvContent {
     void drop(Revision oldest) {
         KeyHistory owner = oldest.owner;
         owner.dropOldest(oldest);
-        indexBytes.addAndGet(-REVISION_BYTES);
+        count(oldest, -1);
         if (owner.isEmpty()) {
             index.remove(owner);
-            indexBytes.addAndGet(-KEY_BYTES - owner.key.length);
         }
+    }
+
+    /** Counts a revision while it is not in its history: before it is appended, or after it is dropped. */
+    private void count(Revision revision, int sign) {
+        KeyHistory owner = revision.owner;
+        Size change = Size.ofRevision(owner.key.length, revision.valueBytes(), owner.isEmpty())
+                .times(sign);
+        indexBytes.addAndGet(change.indexBytes());
+        usage.add(owner.key, change);
     }
 
     /** Apply thread. */

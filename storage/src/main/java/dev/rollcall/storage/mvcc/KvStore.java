@@ -71,6 +71,11 @@ public final class KvStore {
         return current.indexBytes();
     }
 
+    /** The space that chosen ranges take. */
+    public RangeUsage usage() {
+        return current.usage;
+    }
+
     /** Number of keys that are not deleted. */
     public long liveKeys() {
         return current.liveKeys();

@@ -50,11 +50,13 @@ public final class DiskSpace {
     private volatile Runnable onShort = () -> {};
     private boolean ballastComplete;
     private volatile boolean shortOfSpace;
+    private volatile long spareBytes;
 
     private DiskSpace(Path directory) {
         this.directory = directory;
         this.ballast = directory.resolve(BALLAST);
         this.checkIntervalBytes = ballastBytes() / CHECK_PART;
+        this.spareBytes = usableBytes() - ballastBytes();
     }
 
     /** Checks the disk. Must run before any file in the directory is opened, because that can take space. */
@@ -111,6 +113,11 @@ public final class DiskSpace {
         return shortOfSpace;
     }
 
+    /** Bytes that could be written at the last check before space is short. Any thread. */
+    public long spareBytes() {
+        return spareBytes;
+    }
+
     /** Whether the ballast exists. */
     public synchronized boolean hasBallast() {
         return ballastComplete;
@@ -133,6 +140,7 @@ public final class DiskSpace {
         uncheckedBytes.set(0);
         long ballastSize = ballastBytes();
         long usable = usableBytes();
+        spareBytes = usable - ballastSize;
         synchronized (this) {
             if (shortOfSpace && usable >= 3 * ballastSize) {
                 shortOfSpace = false;

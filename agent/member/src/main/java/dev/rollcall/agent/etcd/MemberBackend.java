@@ -124,7 +124,7 @@ public final class MemberBackend implements Backend, AutoCloseable {
         this.access = authentication.access();
         this.responses = new LargeResponses(vertx, readWorkers, limits, LargeResponses.STALL_MS);
         Writes writes = new Writes(parts, access, headers, limits, responses);
-        Quota quota = new Quota(parts.info(), parts.store(), parts.proposer());
+        Quota quota = new Quota(parts.info(), parts.store(), parts.proposer(), access);
         this.shared = new SharedComponents(parts, limits, headers, access, writes, quota, readWorkers, responses);
         this.kv = new KvService(vertx, shared);
         this.leases = new LeaseService(shared);

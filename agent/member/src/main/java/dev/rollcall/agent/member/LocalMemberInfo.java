@@ -107,6 +107,11 @@ final class LocalMemberInfo implements MemberInfo {
     }
 
     @Override
+    public long dbSizeDiskLimitBytes() {
+        return dbSizeBytes() + files.directory().space().spareBytes();
+    }
+
+    @Override
     public long indexQuotaBytes() {
         return INDEX_QUOTA_BYTES;
     }

@@ -1,7 +1,9 @@
 package dev.rollcall.agent.etcd.common;
 
+import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.member.api.MemberInfo;
 import dev.rollcall.agent.member.api.Proposer;
+import dev.rollcall.agent.store.TokenFormats;
 import dev.rollcall.storage.api.AlarmRequest;
 import dev.rollcall.storage.api.AlarmType;
 import dev.rollcall.storage.api.EtcdError;
@@ -9,40 +11,52 @@ import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.apply.CommandKind;
+import dev.rollcall.storage.auth.Principal;
+import dev.rollcall.storage.mvcc.RangeUsage.Size;
 import dev.rollcall.storage.row.AlarmRow;
+import io.vertx.core.Future;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Refuses writes that would grow a store above its quota, and raises the NOSPACE alarm, so that every member refuses
  * them. Each member checks its own file and heap. The replicated alarm, which the state machine checks, decides. Any
- * event loop.
+ * event loop. {@link ServiceShares} refuses the users of services earlier.
  */
 public final class Quota {
     /** Overhead of a key; value from etcd. */
     private static final long KEY_BYTES = 512;
 
     /** Size of a lease; value from etcd. */
-    public static final long LEASE_BYTES = 64;
+    static final long LEASE_BYTES = 64;
 
     private final MemberInfo info;
     private final StoreViews store;
     private final Proposer proposer;
+    private final Access access;
+    private final ServiceShares shares;
     private final AtomicBoolean raising = new AtomicBoolean();
 
-    public Quota(MemberInfo info, StoreViews store, Proposer proposer) {
+    public Quota(MemberInfo info, StoreViews store, Proposer proposer, Access access) {
+        this.access = access;
+        this.shares = new ServiceShares(info, store);
         this.info = info;
         this.store = store;
         this.proposer = proposer;
     }
 
     /** Upper bound for the bytes that a put adds to the store. */
-    public static long cost(PutRequest request) {
+    private static long cost(PutRequest request) {
         return KEY_BYTES + request.getKey().size() + request.getValue().size();
     }
 
     /** Upper bound for the bytes that a transaction adds to the store; 0 if it has no put. */
-    public static long cost(TxnRequest request) {
+    private static long cost(TxnRequest request) {
         return Math.max(cost(request.getSuccessList()), cost(request.getFailureList()));
     }
 
@@ -58,25 +72,79 @@ public final class Quota {
         return bytes;
     }
 
-    /**
-     * Checks that the store may grow by this size. Always passes for 0.
-     *
-     * @throws dev.rollcall.storage.api.EtcdException {@code NO_SPACE}
-     */
-    public void check(long costBytes) {
-        if (costBytes == 0) {
-            return;
-        }
+    private static Stream<PutRequest> puts(TxnRequest request) {
+        return Stream.concat(request.getSuccessList().stream(), request.getFailureList().stream())
+                .flatMap(op -> op.hasRequestPut() ? Stream.of(op.getRequestPut()) : puts(op.getRequestTxn()));
+    }
+
+    /** Proposes a request for which there is space. */
+    public interface Write extends Function<CallContext, Future<byte[]>> {}
+
+    /** Runs a put, or throws if there is no space for it. */
+    public Future<byte[]> admit(PutRequest request, CallContext context, Write write) {
+        return admit(cost(request), context, (user, held) -> shares.reservePuts(user, held, List.of(request)), write);
+    }
+
+    /** Runs a transaction, or throws if there is no space for its puts. */
+    public Future<byte[]> admit(TxnRequest request, CallContext context, Write write) {
+        long cost = cost(request);
+        return cost == 0
+                ? write.apply(context)
+                : admit(
+                        cost,
+                        context,
+                        (user, held) ->
+                                shares.reservePuts(user, held, puts(request).toList()),
+                        write);
+    }
+
+    /** Runs the grant of a lease, or throws if there is no space for it. */
+    public Future<byte[]> admitLease(CallContext context, Write write) {
+        return admit(
+                LEASE_BYTES, context, (user, held) -> held.isPresent() ? shares.reserveLease(user) : () -> {}, write);
+    }
+
+    private Future<byte[]> admit(
+            long costBytes, CallContext context, BiFunction<String, Optional<Size>, Runnable> reserve, Write write) {
         // NoSpaceAlarm raises the alarm for a short disk, which needs a leader. Refuse writes before that too.
         if (info.shortOfSpace() || store.alarms().raised(AlarmType.NOSPACE)) {
             throw EtcdError.NO_SPACE.exception();
         }
+        Principal principal = access.principal(context);
+        // An agent that forwards a certificate can name any user, so its own share applies.
+        String user = Objects.requireNonNullElse(principal.via(), principal.user());
+        Optional<Size> held = shares.heldBy(user).or(() -> shares.heldBy(principal.user()));
+        if (held.isEmpty() && !user.equals(TokenFormats.VOTER_USER)) {
+            checkSize(costBytes, !principal.isAnonymous() || !access.state().enabled());
+            return write.apply(context);
+        }
+        Runnable release = reserve.apply(user, held);
+        try {
+            checkSize(costBytes, held.isEmpty());
+            // A short deadline would end the reservation while the write is still in flight.
+            CallContext untimed = new CallContext(
+                    context.caller(),
+                    context.requireLeader(),
+                    0,
+                    context.cancellation(),
+                    context.maxResponseBytes(),
+                    context.receiver());
+            return write.apply(held.isPresent() ? untimed : context).andThen(ended -> release.run());
+        } catch (RuntimeException e) {
+            release.run();
+            throw e;
+        }
+    }
+
+    private void checkSize(long costBytes, boolean mayRaiseAlarm) {
         long quotaBytes = info.dbSizeQuotaBytes();
         boolean fileFull = quotaBytes > 0 && info.dbSizeBytes() + costBytes >= quotaBytes;
         // The limit of the index does not depend on the configured quota: without it, members would run out of heap one
         // after the other.
         if (fileFull || store.indexBytes() >= info.indexQuotaBytes()) {
-            raise();
+            if (mayRaiseAlarm) {
+                raise();
+            }
             throw EtcdError.NO_SPACE.exception();
         }
     }

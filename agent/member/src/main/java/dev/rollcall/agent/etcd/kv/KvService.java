@@ -3,7 +3,6 @@ package dev.rollcall.agent.etcd.kv;
 import com.google.protobuf.Message;
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.etcd.common.Quota;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.agent.etcd.common.StoreViews;
@@ -132,9 +131,10 @@ public final class KvService {
 
     public Future<byte[]> put(byte[] body, CallContext context) {
         PutRequest request = Requests.parse(PutRequest.parser(), body);
-        shared.quota().check(Quota.cost(request));
-        RequestChecks.put(request);
-        return shared.writes().write(CommandKind.PUT, body, context);
+        return shared.quota().admit(request, context, admitted -> {
+            RequestChecks.put(request);
+            return shared.writes().write(CommandKind.PUT, body, admitted);
+        });
     }
 
     public Future<byte[]> deleteRange(byte[] body, CallContext context) {
@@ -144,7 +144,10 @@ public final class KvService {
 
     public Future<byte[]> txn(byte[] body, CallContext context) {
         TxnRequest request = Requests.parse(TxnRequest.parser(), body);
-        shared.quota().check(Quota.cost(request));
+        return shared.quota().admit(request, context, admitted -> txn(request, body, admitted));
+    }
+
+    private Future<byte[]> txn(TxnRequest request, byte[] body, CallContext context) {
         RequestChecks.txn(request, shared.limits().maxTxnOps());
         if (!RequestChecks.isReadOnly(request)) {
             return shared.writes().write(CommandKind.TXN, body, context);

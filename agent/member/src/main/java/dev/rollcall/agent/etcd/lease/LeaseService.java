@@ -6,7 +6,6 @@ import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.etcd.common.Access;
 import dev.rollcall.agent.etcd.common.OpenStreams;
-import dev.rollcall.agent.etcd.common.Quota;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.ServedStream;
 import dev.rollcall.agent.etcd.common.SharedComponents;
@@ -56,7 +55,10 @@ public final class LeaseService {
     }
 
     public Future<byte[]> grant(LeaseGrantRequest request, CallContext context) {
-        shared.quota().check(Quota.LEASE_BYTES);
+        return shared.quota().admitLease(context, admitted -> propose(request, admitted));
+    }
+
+    private Future<byte[]> propose(LeaseGrantRequest request, CallContext context) {
         RequestChecks.leaseGrant(request);
         // Random ids and the minimum TTL are set here, because the log must contain the final values.
         byte[] grant = LeaseGrantRequest.newBuilder()

@@ -42,6 +42,11 @@ public interface MemberInfo {
     /** Limit for {@link #dbSizeBytes}; 0 for none. */
     long dbSizeQuotaBytes();
 
+    /** The {@link #dbSizeBytes} at which the disk would be short of space. */
+    default long dbSizeDiskLimitBytes() {
+        return Long.MAX_VALUE;
+    }
+
     /** Heap limit for the index of keys and revisions. */
     long indexQuotaBytes();
 

@@ -1,0 +1,44 @@
+package dev.rollcall.storage.auth;
+
+import com.google.protobuf.ByteString;
+import dev.rollcall.storage.api.Permission;
+import dev.rollcall.storage.api.User;
+import dev.rollcall.storage.mvcc.KeyInterval;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Recognizes the users and key ranges that {@code auth grant-service} of any release creates. */
+public final class ServiceRanges {
+    private static final String ROLE_PREFIX = "service-";
+    private static final Pattern OWNED = Pattern.compile("rollcall/(instances|endpoints|critical|external|agents)/.+");
+    private static final KeyInterval DISCOVERY = below("rollcall");
+    private static final KeyInterval HISTORY = below("rollcall/history");
+
+    private ServiceRanges() {}
+
+    private static KeyInterval below(String path) {
+        return KeyInterval.of(ByteString.copyFromUtf8(path + "/"), ByteString.copyFromUtf8(path + "0"));
+    }
+
+    /** The ranges that grow by a permission for a service: its own, and the history. None for other permissions. */
+    public static Stream<KeyInterval> of(Permission permission) {
+        KeyInterval range = KeyInterval.of(permission.getKey(), permission.getRangeEnd());
+        boolean owned = permission.getPermType() != Permission.Type.READ
+                && OWNED.matcher(permission.getKey().toStringUtf8()).matches()
+                && range.to() != null
+                && !range.isEmpty();
+        return owned ? Stream.of(range, HISTORY) : Stream.empty();
+    }
+
+    /** What the user of a service may write in discovery; nothing for root and for other users. */
+    public static List<Permission> writableBy(AuthState auth, String name) {
+        User user = auth.user(name);
+        if (user == null || user.getRolesList().stream().noneMatch(role -> role.startsWith(ROLE_PREFIX))) {
+            return List.of();
+        }
+        return auth.permissionsWithin(Principal.of(name), DISCOVERY).stream()
+                .filter(permission -> permission.getPermType() == Permission.Type.WRITE)
+                .toList();
+    }
+}
