@@ -17,6 +17,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.Route;
 import io.vertx.ext.web.RoutingContext;
+import java.time.InstantSource;
 import java.util.Collection;
 import java.util.Objects;
 import java.util.function.Function;
@@ -34,6 +35,7 @@ public final class Gate {
     private final AgentUsers users;
     private final Identities identities;
     private final Refusals refusals;
+    private final ToleratedRequests tolerated = new ToleratedRequests(InstantSource.system());
 
     public Gate(Vertx vertx, AccessPolicy policy, AgentUsers users, Metrics metrics) {
         this.policy = policy;
@@ -107,6 +109,10 @@ public final class Gate {
 
     public Refusals refusals() {
         return refusals;
+    }
+
+    public ToleratedRequests tolerated() {
+        return tolerated;
     }
 
     public Caller caller(RoutingContext context) {

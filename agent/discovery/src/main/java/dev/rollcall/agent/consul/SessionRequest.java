@@ -9,10 +9,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The parameters of a session to create, with Consul's defaults. Unlike Consul, it rejects invalid ones with status 400.
@@ -21,8 +19,6 @@ import org.slf4j.LoggerFactory;
  */
 record SessionRequest(
         JsonObject definition, Duration lockDelay, @Nullable Duration ttl) {
-    private static final Logger LOG = LoggerFactory.getLogger(SessionRequest.class);
-    private static final AtomicBoolean UNKNOWN_FIELD_LOGGED = new AtomicBoolean();
 
     private static final Duration MIN_TTL = Duration.ofSeconds(10);
     private static final Duration MAX_TTL = Duration.ofDays(1);
@@ -55,14 +51,14 @@ record SessionRequest(
      *
      * @param node name of this agent
      */
-    static SessionRequest parse(JsonObject body, String id, String node) {
+    static SessionRequest parse(JsonObject body, String id, String node, Consumer<String> warnings) {
         Map<String, Object> fields = new TreeMap<>();
         body.forEach(field -> {
             if (field.getValue() != null) {
                 fields.put(field.getKey().toLowerCase(Locale.ROOT), field.getValue());
             }
         });
-        checkOtherFields(fields);
+        warnOfIgnored(fields, text -> warnings.accept("session/create: " + text));
         String behavior = text(fields, "Behavior", "release");
         if (!behavior.equals("release") && !behavior.equals("delete")) {
             throw invalid("Behavior", "release or delete");
@@ -95,17 +91,20 @@ record SessionRequest(
     }
 
     /** Consul accepts unknown fields in sessions, so clients that send some must keep working. */
-    private static void checkOtherFields(Map<String, Object> fields) {
+    private static void warnOfIgnored(Map<String, Object> fields, Consumer<String> warnings) {
         for (String scope : List.of("Namespace", "Partition")) {
-            if (!text(fields, scope, "default").equals("default")) {
-                throw invalid(scope, "default, or leave it out");
+            if (!List.<Object>of("", "default").contains(fields.getOrDefault(scope.toLowerCase(Locale.ROOT), ""))) {
+                warnings.accept(scope + " is not supported: use default, or leave it out");
             }
         }
-        for (String name : fields.keySet()) {
-            if (!FIELDS.contains(name) && name.matches("[\\w-]{1,64}") && !UNKNOWN_FIELD_LOGGED.getAndSet(true)) {
-                LOG.warn(
-                        "Consul sessions: ignoring the unknown field {} of a new session; further ones are not logged",
-                        name);
+        fields.keySet().stream()
+                .filter(name -> !FIELDS.contains(name))
+                .findFirst()
+                .ifPresent(name -> warnings.accept("unknown field " + name));
+        for (String name : List.of("checks", "nodechecks", "servicechecks")) {
+            if (fields.get(name) instanceof JsonArray checks
+                    && checks.stream().anyMatch(check -> Session.checkId(check).isEmpty())) {
+                warnings.accept("a check has no id");
             }
         }
     }
@@ -151,11 +150,10 @@ record SessionRequest(
         }
         if (value instanceof JsonArray checks
                 && checks.size() <= MAX_CHECKS
-                && checks.encode().length() <= MAX_CHECKS * MAX_TEXT
-                && checks.stream().noneMatch(check -> Session.checkId(check).isEmpty())) {
+                && checks.encode().length() <= MAX_CHECKS * MAX_TEXT) {
             return checks;
         }
-        throw invalid(name, "a list of at most " + MAX_CHECKS + " checks, each with its id");
+        throw invalid(name, "a list of at most " + MAX_CHECKS + " checks");
     }
 
     private static RefusedOperation invalid(String name, String valid) {

@@ -14,6 +14,7 @@ import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,9 +59,9 @@ public final class Sessions {
     }
 
     /** Creates a session and returns its id. */
-    public Future<String> create(JsonObject body) {
+    public Future<String> create(JsonObject body, Consumer<String> warnings) {
         String id = UUID.randomUUID().toString();
-        SessionRequest request = SessionRequest.parse(body, id, node);
+        SessionRequest request = SessionRequest.parse(body, id, node, warnings);
         Session draft = new Session(id, 0, 0, request.definition(), 0);
         if (draft.isBoundToAgent() && !draft.isOf(node)) {
             if (draft.hasAgentCheck()) {

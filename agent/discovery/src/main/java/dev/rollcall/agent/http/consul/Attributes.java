@@ -3,6 +3,8 @@ package dev.rollcall.agent.http.consul;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * Attributes of an instance that only Consul knows, as stored in {@link
@@ -17,6 +19,9 @@ record Attributes(JsonObject json) {
 
     /** Whether an external service says that it speaks the protocol of Consul's mesh. It has no effect. */
     static final String CONNECT_NATIVE = "connectNative";
+
+    /** The numbers of TTL checks in their default ids, by the number that release 7571685 has given them. */
+    static final String RENUMBERED = "renumbered";
 
     static final String SOCKET_PATH = "socketPath";
     static final String PORTS = "ports";
@@ -57,6 +62,13 @@ record Attributes(JsonObject json) {
             }
         }
         return ports;
+    }
+
+    /** Returns the ids of the {@link #RENUMBERED} checks by their former ids. */
+    Map<String, String> renumberedChecks() {
+        String prefix = "service:" + text(ID, "") + ":";
+        return object(RENUMBERED, new JsonObject()).stream()
+                .collect(Collectors.toMap(each -> prefix + each.getKey(), each -> prefix + each.getValue()));
     }
 
     boolean flag(String key) {

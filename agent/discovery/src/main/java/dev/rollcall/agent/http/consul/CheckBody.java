@@ -20,6 +20,9 @@ public final class CheckBody {
     public static final List<String> OTHER_TYPES =
             List.of("Script", "UDP", "H2PING", "OSService", "AliasNode", "AliasService", "ProxyHTTP", "ProxyGRPC");
 
+    /** Those that a release has ignored beside a supported type. */
+    private static final List<String> TOLERATED_TYPES = List.of("Script", "ProxyHTTP", "ProxyGRPC");
+
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration SCRIPT_TIMEOUT = Duration.ofSeconds(30);
     private static final List<String> TYPES = List.of("HTTP", "TCP", "GRPC", "ScriptArgs", "Args", "TTL");
@@ -34,7 +37,15 @@ public final class CheckBody {
      * @throws InvalidServiceException if the definition is invalid or has an unsupported type
      */
     public static CheckDefinition parse(JsonBody body, String defaultId, String defaultName) {
-        body.refuse("use TTL, HTTP, TCP, GRPC or Args", OTHER_TYPES.toArray(new String[0]));
+        for (String type : OTHER_TYPES) {
+            if (body.isSet(type)) {
+                String problem = type + " is not supported: use TTL, HTTP, TCP, GRPC or Args";
+                if (!TOLERATED_TYPES.contains(type) || TYPES.stream().noneMatch(body::isSet)) {
+                    throw new InvalidServiceException(problem);
+                }
+                body.refuseFault(problem);
+            }
+        }
         body.refuseScopes();
         CheckAction action = action(body);
         CheckDefinition.Builder check = CheckDefinition.of(action)
@@ -43,8 +54,7 @@ public final class CheckBody {
                 .notes(body.text("Notes"))
                 .initialStatus(initialStatus(body.text("Status")))
                 .rise(Math.max(1, body.number("SuccessBeforePassing")))
-                .fall(Math.max(1, body.number("FailuresBeforeCritical")))
-                .warnAfter(Math.max(0, body.number("FailuresBeforeWarning")));
+                .fall(Math.max(1, body.number("FailuresBeforeCritical")));
         if (action.type() != CheckAction.Type.TTL) {
             Duration interval = body.duration("Interval");
             if (interval.isZero()) {
@@ -78,8 +88,13 @@ public final class CheckBody {
                 "H2PingUseTLS",
                 "Shell");
         body.ignore("ID", "ServiceID", "Token", "OutputMaxSize");
+        CheckDefinition withoutWarning = check.build();
+        CheckDefinition complete = body.optional(
+                () -> check.warnAfter(Math.max(0, body.number("FailuresBeforeWarning")))
+                        .build(),
+                withoutWarning);
         body.refuseUnread();
-        return check.build();
+        return complete;
     }
 
     private static String id(JsonBody body, String defaultId) {
@@ -100,8 +115,8 @@ public final class CheckBody {
     private static CheckAction action(JsonBody body) {
         List<String> types = TYPES.stream().filter(body::isSet).toList();
         if (types.size() > 1 && !types.equals(List.of("ScriptArgs", "Args"))) {
-            throw new InvalidServiceException(
-                    "Invalid check: " + String.join(" and ", types) + " cannot be combined: use a check for each");
+            body.refuseFault("Invalid check: " + String.join(" and ", types)
+                    + " cannot be combined, only the first can run: use a check for each");
         }
         String container = body.text("DockerContainerID");
         if (!container.isEmpty() && (container.startsWith("-") || !(body.isSet("Args") || body.isSet("ScriptArgs")))) {
@@ -143,7 +158,11 @@ public final class CheckBody {
     }
 
     private static @Nullable CheckTls tls(JsonBody body, boolean used) {
-        return used ? new CheckTls(null, !body.flag("TLSSkipVerify")).withServerName(body.text("TLSServerName")) : null;
+        if (!used) {
+            return null;
+        }
+        CheckTls tls = new CheckTls(null, !body.flag("TLSSkipVerify"));
+        return body.optional(() -> tls.withServerName(body.text("TLSServerName")), tls);
     }
 
     private static Map<String, List<String>> headers(JsonBody body) {

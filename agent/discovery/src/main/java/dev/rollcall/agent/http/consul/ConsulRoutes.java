@@ -176,11 +176,11 @@ public final class ConsulRoutes {
     }
 
     /** Mounts a route that shows nothing of services. */
-    private static void open(Router router, String path, Handler<RoutingContext> handler) {
+    private void open(Router router, String path, Handler<RoutingContext> handler) {
         get(router, path, UnaryOperator.identity(), handler);
     }
 
-    private static void get(Router router, String path, UnaryOperator<Route> guard, Handler<RoutingContext> handler) {
+    private void get(Router router, String path, UnaryOperator<Route> guard, Handler<RoutingContext> handler) {
         guard.apply(route(router, path)
                         .method(HttpMethod.GET)
                         .method(HttpMethod.HEAD)
@@ -200,7 +200,7 @@ public final class ConsulRoutes {
     }
 
     /** Gives the wildcard its name, and checks the common parameters. */
-    private static void checkParameters(RoutingContext context, String path) {
+    private void checkParameters(RoutingContext context, String path) {
         int parameter = path.indexOf(':');
         if (parameter >= 0) {
             String given = context.normalizedPath();
@@ -212,7 +212,7 @@ public final class ConsulRoutes {
                             path.substring(parameter + 1),
                             URLDecoder.decode(given.substring(parameter).replace("+", "%2B"), StandardCharsets.UTF_8));
         }
-        CommonParameters.check(context);
+        CommonParameters.check(context, gate.tolerated());
     }
 
     private static void refuse(RoutingContext context, String path) {

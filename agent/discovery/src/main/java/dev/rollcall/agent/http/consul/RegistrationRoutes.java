@@ -2,6 +2,7 @@ package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.agent.access.LocalViews;
 import dev.rollcall.agent.access.Permit;
+import dev.rollcall.agent.access.ToleratedRequests;
 import dev.rollcall.agent.http.Parameters;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.common.JsonBody;
@@ -38,6 +39,7 @@ final class RegistrationRoutes {
     private final String agent;
     private final Function<String, Future<List<LocalService>>> byLabel;
     private final Function<String, Future<List<LocalService>>> byCheck;
+    private final Function<String, Future<List<LocalService>>> byFormerCheck;
 
     /** @param agent name of this agent */
     RegistrationRoutes(Registry registry, String agent) {
@@ -49,6 +51,8 @@ final class RegistrationRoutes {
                 Set.of(DerivedLabel.ofInstance(idOf(service.consul(), String.valueOf(service.id())), agent)));
         this.byCheck = services.index(
                 service -> service.checks().stream().map(CheckDefinition::id).collect(Collectors.toSet()));
+        this.byFormerCheck = services.index(
+                service -> Attributes.parse(service.consul()).renumberedChecks().keySet());
     }
 
     /** Returns the id that a service was registered with. */
@@ -57,7 +61,8 @@ final class RegistrationRoutes {
     }
 
     void register(RoutingContext context) {
-        ServiceDefinition definition = ServiceBody.parse(JsonBody.of(context), agent);
+        ServiceDefinition definition =
+                ServiceBody.parse(JsonBody.tolerant(context, body -> "service " + body.text("Name")), agent);
         boolean replace = Parameters.flag(context, "replace-existing-checks");
         String label = Objects.requireNonNull(definition.id());
         String name = definition.name();
@@ -167,7 +172,7 @@ final class RegistrationRoutes {
     }
 
     void registerCheck(RoutingContext context) {
-        JsonBody body = JsonBody.of(context);
+        JsonBody body = JsonBody.tolerant(context, check -> "check " + check.text("Name"));
         String serviceId = body.text("ServiceID");
         if (body.text("Name").isEmpty()) {
             throw new InvalidServiceException("Missing check name");
@@ -220,7 +225,7 @@ final class RegistrationRoutes {
     }
 
     void update(RoutingContext context) {
-        JsonBody body = JsonBody.of(context);
+        JsonBody body = JsonBody.tolerant(context, update -> "check/update");
         Status status = switch (body.text("Status")) {
             case Check.PASSING -> Status.PASSING;
             case Check.WARNING -> Status.WARNING;
@@ -234,13 +239,30 @@ final class RegistrationRoutes {
 
     private void report(RoutingContext context, Status status, String output) {
         String id = context.pathParam("id");
-        respond(
+        respond(context, byFormerCheck.apply(id).compose(renumbered -> {
+            if (renumbered.isEmpty()) {
+                return report(context, id, status, output);
+            }
+            String current = Attributes.parse(
+                            renumbered.get(0).instance().details().consul())
+                    .renumberedChecks()
+                    .getOrDefault(id, id);
+            ToleratedRequests.of(context)
+                    .accept("a report to " + id + " went to " + current + ", because Check counts before Checks");
+            // A TTL check with the former id can remain from an earlier registration.
+            return report(context, id, status, output)
+                    .transform(direct -> report(context, current, status, output)
+                            .recover(cause ->
+                                    direct.succeeded() ? Future.succeededFuture() : Future.failedFuture(cause)));
+        }));
+    }
+
+    private Future<Void> report(RoutingContext context, String id, Status status, String output) {
+        return withCheck(
                 context,
-                withCheck(
-                        context,
-                        id,
-                        node -> node.report(id, status, output),
-                        service -> services.report(service.service(), service.id(), id, status, output)));
+                id,
+                node -> node.report(id, status, output),
+                service -> services.report(service.service(), service.id(), id, status, output));
     }
 
     private void withService(RoutingContext context, String id, Function<Instance, Future<Void>> change) {

@@ -2,6 +2,7 @@ package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.agent.http.consul.common.JsonBody;
 import dev.rollcall.registry.dns.DerivedLabel;
+import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** Converts service definitions of Consul clients. */
@@ -40,16 +42,19 @@ public final class ServiceBody {
             throw new InvalidServiceException(
                     "Invalid service: its name or id is longer than " + MAX_NAME + " characters");
         }
+        JsonArray ports = body.optional(() -> ports(body), new JsonArray());
+        int defaultPort = ports.isEmpty() ? 0 : body.optional(() -> defaultPort(body), 0);
+        int port = defaultPort == 0 ? body.number("Port") : defaultPort;
+        JsonObject attributes = attributes(body, name, id, port, defaultPort == 0 ? new JsonArray() : ports);
         ServiceDefinition.Builder service = ServiceDefinition.named(DerivedLabel.of(name))
                 .id(DerivedLabel.ofInstance(id, agent))
                 .address(body.text("Address").isEmpty() ? null : body.text("Address"))
-                .port(port(body))
+                .port(port)
                 .zone(new JsonBody(body.object("Locality")).text("Zone"))
-                .withoutPortCheck()
-                .consul(attributes(body, name, id));
+                .withoutPortCheck();
         body.texts("Tags").stream().filter(tag -> !tag.isEmpty()).distinct().forEach(service::tag);
         body.textMap("Meta").forEach(service::meta);
-        JsonObject weights = weights(new JsonBody(body.object("Weights")));
+        JsonObject weights = attributes.getJsonObject(Attributes.WEIGHTS);
         if (weights != null) {
             service.weight(Math.min(MAX_WEIGHT, weights.getInteger("Passing") * ServiceEntry.WEIGHT_UNIT));
         }
@@ -58,7 +63,7 @@ public final class ServiceBody {
             service.weight(body.number("RollcallWeight"));
         }
         List<JsonBody> checks = new ArrayList<>(body.objects("Checks"));
-        JsonBody check = new JsonBody(body.object("Check"));
+        JsonBody check = body.part(body.object("Check"));
         if (check.isSet()) {
             checks.add(0, check);
         }
@@ -77,7 +82,27 @@ public final class ServiceBody {
         // There are no ACLs. The others are fields of a service that the client has read.
         body.ignore("Token", "Service", "Datacenter", "ContentHash", "CreateIndex", "ModifyIndex");
         body.refuseUnread();
-        return service.build();
+        JsonObject renumbered = check.isSet() ? renumbered(id, parsed) : new JsonObject();
+        if (!renumbered.isEmpty()) {
+            attributes.put(Attributes.RENUMBERED, renumbered);
+        }
+        return service.consul(attributes.encode()).build();
+    }
+
+    /** Release 7571685 counts {@code Check} after {@code Checks}. Its numbers stay valid unless another TTL check has them. */
+    private static JsonObject renumbered(String id, List<CheckDefinition> checks) {
+        int count = checks.size();
+        IntPredicate takesReports = number -> checks.stream()
+                .anyMatch(check ->
+                        check.action() instanceof CheckAction.Ttl && check.id().equals(checkId(id, number, count)));
+        JsonObject numbers = new JsonObject();
+        for (int former = 1; former <= Math.min(count, ServiceDefinition.MAX_CHECKS); former++) {
+            int current = former % count + 1;
+            if (takesReports.test(current) && !takesReports.test(former)) {
+                numbers.put(String.valueOf(former), current);
+            }
+        }
+        return numbers;
     }
 
     /** Returns the default id of a check of a service, counted from 1. */
@@ -88,30 +113,21 @@ public final class ServiceBody {
     private static void refuseUnsupported(JsonBody body) {
         JsonBody connect = new JsonBody(body.object("Connect"));
         // An empty SidecarService requests a proxy with default settings.
-        if (!List.of("", "typical").contains(body.text("Kind"))
-                || connect.isSet()
-                || connect.has("SidecarService")
-                || body.isSet("Proxy")) {
+        if (!List.of("", "typical").contains(body.text("Kind")) || connect.has("SidecarService")) {
             throw new InvalidServiceException(
                     "Invalid service: Consul's service mesh is not supported: leave out Kind, Connect and Proxy");
         }
+        body.refuse("there is no service mesh, so leave it out", "Connect", "Proxy");
         body.refuse("leave it out", "PeerName");
         body.refuseScopes();
     }
 
     /** Returns the port of the instance, which is the default one of several. */
-    private static int port(JsonBody body) {
+    private static int defaultPort(JsonBody body) {
         int port = body.number("Port");
-        List<JsonBody> ports = body.objects("Ports");
-        if (body.isSet("SocketPath") && (port != 0 || !ports.isEmpty() || body.isSet("Address"))) {
-            throw new InvalidServiceException(
-                    "Invalid service: SocketPath cannot be combined with an address or a port");
-        }
-        if (ports.isEmpty()) {
-            return port;
-        }
-        List<JsonBody> defaults =
-                ports.stream().filter(each -> each.flag("Default")).toList();
+        List<JsonBody> defaults = body.objects("Ports").stream()
+                .filter(each -> each.flag("Default"))
+                .toList();
         if (defaults.size() != 1) {
             throw new InvalidServiceException("Invalid Ports: mark exactly one as Default");
         }
@@ -122,10 +138,10 @@ public final class ServiceBody {
         return defaults.get(0).number("Port");
     }
 
-    private static JsonArray ports(List<JsonBody> given) {
+    private static JsonArray ports(JsonBody body) {
         JsonArray ports = new JsonArray();
         Set<String> names = new HashSet<>();
-        for (JsonBody port : given) {
+        for (JsonBody port : body.objects("Ports")) {
             String name = port.text("Name");
             int number = port.number("Port");
             if (name.isBlank() || !names.add(name) || number < 1 || number > MAX_PORT) {
@@ -144,53 +160,59 @@ public final class ServiceBody {
         int warning = weights.number("Warning");
         weights.refuseUnread();
         if (Math.min(passing, warning) < 0 || Math.max(passing, warning) > MAX_WEIGHT) {
-            throw new InvalidServiceException("Invalid Weights: use 1 to " + MAX_WEIGHT + ", for Warning also 0");
+            weights.refuseFault("Invalid Weights: use 1 to " + MAX_WEIGHT + ", for Warning also 0");
         }
         return weights.isSet()
-                ? new JsonObject().put("Passing", Math.max(1, passing)).put("Warning", warning)
+                ? new JsonObject()
+                        .put("Passing", Math.max(1, Math.min(passing, MAX_WEIGHT)))
+                        .put("Warning", Math.max(0, Math.min(warning, MAX_WEIGHT)))
                 : null;
     }
 
     /** Returns the attributes that the registry does not have. */
-    private static String attributes(JsonBody body, String name, String id) {
+    private static JsonObject attributes(JsonBody body, String name, String id, int port, JsonArray ports) {
         JsonObject attributes = new JsonObject().put(Attributes.ID, id);
         if (!DerivedLabel.of(name).equals(name)) {
             attributes.put(Attributes.NAME, name);
         }
         if (!body.object("TaggedAddresses").isEmpty()) {
-            attributes.put(Attributes.TAGGED_ADDRESSES, taggedAddresses(body.object("TaggedAddresses")));
+            attributes.put(Attributes.TAGGED_ADDRESSES, taggedAddresses(body));
         }
-        JsonObject weights = weights(new JsonBody(body.object("Weights")));
+        JsonObject weights = weights(body.part(body.object("Weights")));
         if (weights != null) {
             attributes.put(Attributes.WEIGHTS, weights);
         }
-        JsonBody locality = new JsonBody(body.object("Locality"));
+        JsonBody locality = body.part(body.object("Locality"));
         String region = locality.text("Region");
         locality.ignore("Zone");
         locality.refuseUnread();
         if (!region.isEmpty()) {
             attributes.put(Attributes.REGION, region);
         }
-        if (body.isSet("SocketPath")) {
-            attributes.put(Attributes.SOCKET_PATH, body.text("SocketPath"));
+        String socket = body.optional(() -> body.text("SocketPath"), "");
+        if (!socket.isEmpty() && (port != 0 || body.isSet("Address"))) {
+            body.refuseFault("Invalid service: SocketPath cannot be combined with an address or a port");
+        } else if (!socket.isEmpty()) {
+            attributes.put(Attributes.SOCKET_PATH, socket);
         }
-        if (body.isSet("Ports")) {
-            attributes.put(Attributes.PORTS, ports(body.objects("Ports")));
+        if (!ports.isEmpty()) {
+            attributes.put(Attributes.PORTS, ports);
         }
         if (body.flag("EnableTagOverride")) {
             attributes.put(Attributes.ENABLE_TAG_OVERRIDE, true);
         }
-        return attributes.encode();
+        return attributes;
     }
 
-    private static JsonObject taggedAddresses(JsonObject given) {
+    private static JsonObject taggedAddresses(JsonBody body) {
+        JsonObject given = body.object("TaggedAddresses");
         JsonObject addresses = new JsonObject();
         for (String tag : given.fieldNames()) {
             if (!(given.getValue(tag) instanceof JsonObject object)) {
                 throw new InvalidServiceException(
                         "Request decode failed: TaggedAddresses." + tag + " has to be an object with Address and Port");
             }
-            JsonBody address = new JsonBody(object);
+            JsonBody address = body.part(object);
             addresses.put(
                     tag,
                     new JsonObject().put("Address", address.text("Address")).put("Port", address.number("Port")));

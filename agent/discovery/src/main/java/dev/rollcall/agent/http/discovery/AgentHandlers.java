@@ -18,6 +18,7 @@ import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
@@ -61,6 +62,9 @@ final class AgentHandlers {
                                     local,
                                     gate,
                                     refused);
+                            // The warnings name services.
+                            body = body.put(
+                                    "warnings", readsAll ? gate.tolerated().toJson() : new JsonArray());
                             JsonObject xds = agent.xds().apply(readsAll);
                             DiscoveryRoutes.jsonHead(context);
                             responses.send(context, (xds == null ? body : body.put("xds", xds)).parts("", ""));

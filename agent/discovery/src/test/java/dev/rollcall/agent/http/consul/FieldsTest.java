@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -187,11 +188,31 @@ class FieldsTest {
     }
 
     @Test
-    void checkUpdateRefusesUnknownFields() {
+    void checkUpdateToleratesUnknownFields() {
         put(REGISTER, "{'Name':'update','Check':{'TTL':'1m'}}");
         String path = "/v1/agent/check/update/service:update";
         assertEquals(200, put(path, "{'Status':'passing','Output':'a'}").status());
-        assertEquals(400, put(path, "{'Status':'passing','Note':'a'}").status());
+        assertEquals(200, put(path, "{'Status':'passing','Note':'a'}").status());
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            'Check':{'TTL':'1h'},'Checks':[{PROBE}]                | 2 | 1
+            'Check':{'TTL':'1h'},'Checks':[{PROBE},{PROBE}]        | 3 | 1
+            'Check':{'TTL':'1h'},'Checks':[{'CheckID':'p',PROBE}]  | 2 | 1
+            'Check':{PROBE},'Checks':[{'TTL':'1h'}]                | 1 | 2
+            'Check':{'TTL':'1h'},'Checks':[{'TTL':'1h'}]           | 2 | 2
+            'Checks':[{'TTL':'1h'},{PROBE}]                        | 2 |
+            """)
+    void reportsWithFormerNumbersReachTheirCheck(String checks, int reported, @Nullable Integer reached) {
+        String probe = "'TCP':'127.0.0.1:" + agent.server.actualPort() + "','Interval':'1h'";
+        put(REGISTER, "{'Name':'old'," + checks.replace("PROBE", probe) + "}");
+        int status = put("/v1/agent/check/warn/service:old:" + reported, "").status();
+        Set<String> warning =
+                agent.get("/v1/agent/checks?filter=Status==warning").object().fieldNames();
+        put("/v1/agent/service/deregister/old", "");
+        assertEquals(reached == null ? 400 : 200, status);
+        assertEquals(reached == null ? Set.of() : Set.of("service:old:" + reached), warning);
     }
 
     @Test
@@ -223,12 +244,12 @@ class FieldsTest {
             token=t&cached&merge-central-config | 200
             consistent                          | 200
             stale&max_stale=1s                  | 200
-            max_stale=soon                      | 400
-            stale&consistent                    | 400
-            ns=team                             | 400
-            partition=p                         | 400
+            max_stale=soon                      | 200
+            stale&consistent                    | 200
+            ns=team                             | 200
+            partition=p                         | 200
             peer=p                              | 400
-            sameness-group=g                    | 400
+            sameness-group=g                    | 200
             """)
     void queryParameters(String query, int status) {
         assertEquals(status, agent.get("/v1/health/service/w?" + query).status());

@@ -1,36 +1,38 @@
 package dev.rollcall.agent.http.consul.common;
 
+import dev.rollcall.agent.access.ToleratedRequests;
 import dev.rollcall.agent.base.GoDuration;
 import dev.rollcall.agent.http.body.RejectedException;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.RoutingContext;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Consumer;
 
 /** Parameters that Consul takes on all routes: the scope of a request, and how current its data has to be. */
 public final class CommonParameters {
     private CommonParameters() {}
 
-    /** Refuses a request for data that this agent does not have, which would otherwise get or change other data. */
-    public static void check(RoutingContext context) {
+    /** Warns of parameters without an effect. Refuses a request for another cluster, which would get the data of this one. */
+    public static void check(RoutingContext context, ToleratedRequests tolerated) {
         HttpServerRequest request = context.request();
-        for (String name : List.of("ns", "partition", "peer", "sameness-group")) {
-            String value = request.getParam(name, "");
-            boolean local =
-                    (name.equals("ns") || name.equals("partition")) && (value.equals("default") || value.equals("*"));
-            if (!value.isEmpty() && !local) {
-                throw new RejectedException(
-                        400,
-                        "Invalid query parameter: \"" + name
-                                + "\": namespaces, partitions and peers are not supported; leave it out");
+        tolerated.attach(context);
+        Consumer<String> warnings = ToleratedRequests.of(context);
+        if (!request.getParam("peer", "").isEmpty()) {
+            throw new RejectedException(
+                    400, "Invalid query parameter: \"peer\": peers are not supported; leave it out");
+        }
+        for (String name : List.of("ns", "partition", "sameness-group")) {
+            if (!List.of("", "default", "*").contains(request.getParam(name, ""))) {
+                warnings.accept("?" + name + " is not supported: all clients share the same services and keys");
             }
         }
         if (request.params().contains("stale") && request.params().contains("consistent")) {
-            throw new RejectedException(400, "Cannot specify ?stale with ?consistent, conflicting semantics.");
+            warnings.accept("?stale contradicts ?consistent, which counts");
         }
         String maxStale = request.getParam("max_stale", "");
         if (!maxStale.isEmpty() && GoDuration.parse(maxStale) == null) {
-            throw new RejectedException(400, "Invalid max_stale: use a number with a unit, for example 10s");
+            warnings.accept("?max_stale is invalid: use a number with a unit, for example 10s");
         }
         context.next();
     }

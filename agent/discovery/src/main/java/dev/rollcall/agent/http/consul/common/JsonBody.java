@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.consul.common;
 
+import dev.rollcall.agent.access.ToleratedRequests;
 import dev.rollcall.agent.base.GoDuration;
 import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.registry.model.InvalidServiceException;
@@ -21,21 +22,29 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A JSON object of a request. As in Consul, {@code EnableTagOverride}, {@code enable_tag_override} and {@code
  * enabletagoverride} name the same field, and null is the same as a missing field. It remembers which fields were read, so that
  * {@link #refuseUnread} finds those that would have no effect.
+ *
+ * <p>A {@linkplain #tolerant tolerant} body reports what the methods {@code refuse} find as warnings, and they return.
  */
 public final class JsonBody {
     private static final String BODY = JsonBody.class.getName();
     private static final int MAX_QUOTED = 64;
+    private static final int MAX_UNKNOWN = 8;
 
     private final Map<String, Object> fields = new HashMap<>();
     /** Names as given, by normalized name. */
     private final Map<String, String> unread = new LinkedHashMap<>();
+
+    /** Null unless this body is tolerant. */
+    private @Nullable Consumer<String> warnings;
 
     public JsonBody(JsonObject json) {
         json.forEach(field -> {
@@ -60,6 +69,48 @@ public final class JsonBody {
     /** Parses the body of a request, once, so that a request that waits for the store does not hold it. */
     public static JsonBody of(RoutingContext context) {
         return parse(context.<Buffer>remove(BODY));
+    }
+
+    /**
+     * Like {@link #of}, for routes on which a release has ignored unknown and unsupported fields.
+     *
+     * @param subject names the service or check in warnings
+     */
+    public static JsonBody tolerant(RoutingContext context, Function<JsonBody, String> subject) {
+        JsonBody body = of(context);
+        String prefix = shortened(subject.apply(body)) + ": ";
+        body.warnings =
+                text -> ToleratedRequests.of(context).accept(prefix + text.replace("Request decode failed: ", ""));
+        return body;
+    }
+
+    /** Returns an object inside this body, which is as tolerant as this one. */
+    public JsonBody part(JsonObject json) {
+        JsonBody part = new JsonBody(json);
+        part.warnings = warnings;
+        return part;
+    }
+
+    /** Refuses a fault that the caller can also ignore. */
+    public void refuseFault(String problem) {
+        if (warnings == null) {
+            throw new InvalidServiceException(problem);
+        }
+        warnings.accept(problem);
+    }
+
+    /** Reads a value that a release has not read. If it is invalid, a tolerant body returns {@code absent}. */
+    public <T> T optional(Supplier<T> value, T absent) {
+        try {
+            return value.get();
+        } catch (InvalidServiceException invalid) {
+            refuseFault(String.valueOf(invalid.getMessage()));
+            return absent;
+        }
+    }
+
+    private static String shortened(String text) {
+        return text.substring(0, Math.min(text.length(), MAX_QUOTED));
     }
 
     /** @throws InvalidServiceException if the body is not a JSON object */
@@ -134,7 +185,7 @@ public final class JsonBody {
     public void refuse(String advice, String... names) {
         for (String name : names) {
             if (isSet(name)) {
-                throw new InvalidServiceException(name + " is not supported: " + advice);
+                refuseFault(name + " is not supported: " + advice);
             }
         }
     }
@@ -142,7 +193,7 @@ public final class JsonBody {
     /** Refuses any namespace and partition but the default. */
     public void refuseScopes() {
         for (String name : List.of("Namespace", "Partition")) {
-            if (!text(name).equals("default")) {
+            if (!"default".equals(read(name))) {
                 refuse("use default, or leave it out", name);
             }
         }
@@ -150,12 +201,11 @@ public final class JsonBody {
 
     /** Refuses fields that are set and were not read, as Consul refuses unknown ones. */
     public void refuseUnread() {
-        unread.forEach((name, given) -> {
-            if (!isZero(fields.get(name))) {
-                throw new InvalidServiceException("Request decode failed: unknown field "
-                        + Json.encode(given.substring(0, Math.min(given.length(), MAX_QUOTED))));
-            }
-        });
+        unread.entrySet().stream()
+                .filter(field -> !isZero(fields.get(field.getKey())))
+                .limit(MAX_UNKNOWN)
+                .forEach(field -> refuseFault(
+                        "Request decode failed: unknown field " + Json.encode(shortened(field.getValue()))));
     }
 
     public String text(String name) {
@@ -213,7 +263,7 @@ public final class JsonBody {
     public List<JsonBody> objects(String name) {
         return list(name, value -> {
             if (value instanceof JsonObject object) {
-                return new JsonBody(object);
+                return part(object);
             }
             throw invalid(name, "a list of objects");
         });

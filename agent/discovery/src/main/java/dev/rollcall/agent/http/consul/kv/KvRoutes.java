@@ -198,10 +198,11 @@ public final class KvRoutes {
                 }
             });
         }
-        return route.handler(CommonParameters::check).handler(context -> {
-            CommonParameters.requireDatacenter(context, datacenter);
-            handler.accept(handlers(context), context);
-        });
+        return route.handler(context -> CommonParameters.check(context, gate.tolerated()))
+                .handler(context -> {
+                    CommonParameters.requireDatacenter(context, datacenter);
+                    handler.accept(handlers(context), context);
+                });
     }
 
     private static void refuseOtherMethods(Router router, String path, HttpMethod... allowed) {

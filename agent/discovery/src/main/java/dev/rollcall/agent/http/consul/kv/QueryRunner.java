@@ -71,7 +71,9 @@ public final class QueryRunner {
     /** Returns the mode of a query that does not block. */
     Mode immediate(RoutingContext context) {
         long ageMs = outdatedMs.getAsLong();
-        boolean stale = context.request().params().contains("stale") && CommonParameters.accepts(context, ageMs);
+        boolean stale = context.request().params().contains("stale")
+                && !context.request().params().contains("consistent")
+                && CommonParameters.accepts(context, ageMs);
         return new Mode(stale, 0, 0, stale ? ageMs : 0);
     }
 

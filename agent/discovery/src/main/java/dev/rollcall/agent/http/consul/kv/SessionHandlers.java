@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.consul.kv;
 
+import dev.rollcall.agent.access.ToleratedRequests;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.consul.Session;
@@ -39,7 +40,7 @@ final class SessionHandlers {
     }
 
     void create(RoutingContext context) {
-        bodies.read(context, body -> sessions.create(parse(body)))
+        bodies.read(context, body -> sessions.create(parse(body), ToleratedRequests.of(context)))
                 .onSuccess(id -> ConsulResponse.json(context, new JsonObject().put("ID", id)))
                 .onFailure(context::fail);
     }

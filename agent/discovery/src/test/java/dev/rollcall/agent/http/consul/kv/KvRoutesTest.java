@@ -229,8 +229,8 @@ class KvRoutesTest {
         assertEquals(500, agent.put("/v1/kv/a?release=", "").status());
         assertEquals(500, agent.get("/v1/kv/a?dc=other").status());
         assertEquals(404, agent.get("/v1/kv/a?dc=dc1&ns=default&partition=").status());
-        assertEquals(400, agent.put("/v1/kv/a?ns=team", "").status());
-        assertEquals(400, agent.get("/v1/kv/a?stale&consistent").status());
+        assertEquals(400, agent.put("/v1/kv/a?peer=other", "").status());
+        assertEquals(404, agent.get("/v1/kv/a?ns=team&stale&consistent").status());
         Response method = Await.value(agent.send(HttpMethod.POST, "/v1/kv/a", Map.of(), Buffer.buffer()));
         assertEquals(405, method.status());
         assertEquals("OPTIONS,GET,PUT,DELETE", method.headers().get("Allow"));
