@@ -1,5 +1,6 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.cli.doctor.AgentApi;
 import dev.rollcall.agent.cli.doctor.CheckOutcome;
 import dev.rollcall.agent.cli.doctor.Diagnosis;
@@ -11,6 +12,7 @@ import java.io.PrintWriter;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -30,13 +32,38 @@ final class DoctorCommand extends RemoteCommand {
             names = "--upgrading",
             description =
                     "exit code 0 if the next agent of an upgrade may be stopped: all members are ready and have the"
-                            + " same data, and the agents in --endpoints have registered their instances. Other problems, such as"
+                            + " same data, and the agents in --endpoints have registered their instances, of which none is drained. Other problems, such as"
                             + " different versions, are warnings")
     private boolean upgrading;
 
+    @Option(
+            names = "--agent",
+            paramLabel = "NAME",
+            description =
+                    "with --upgrading: examines the instances of this agent instead, through the store, so that it may"
+                            + " listen on localhost only. A name or an address in 'rollcall agents'")
+    private @Nullable String agent;
+
+    @Option(
+            names = "--agent-version",
+            paramLabel = "VERSION",
+            description = "the version that --agent has to run (default: that of this command)")
+    private @Nullable String version;
+
+    @Option(
+            names = "--allow-drained",
+            description = "with --upgrading: accepts instances that are drained or in maintenance")
+    private boolean allowDrained;
+
     @Override
     public Integer call() {
-        Predicate<CheckOutcome> decisive = upgrading ? UpgradeGate::isDecisive : check -> true;
+        if (!upgrading && (agent != null || allowDrained)) {
+            throw usage("--agent and --allow-drained need --upgrading");
+        }
+        if (version != null && agent == null) {
+            throw usage("--agent-version needs --agent");
+        }
+        Predicate<CheckOutcome> decisive = upgrading ? UpgradeGate::isDecisive : CheckOutcome::isDecisive;
         List<CheckOutcome> checks = examine();
         if (json()) {
             out().println(encode(checks, decisive).encode());
@@ -66,13 +93,15 @@ final class DoctorCommand extends RemoteCommand {
     }
 
     private List<CheckOutcome> checks(AgentApi api) {
-        return upgrading
-                ? UpgradeGate.checks(api, endpoints())
-                : Diagnosis.of(api, endpoints()).checks();
+        if (!upgrading) {
+            return Diagnosis.of(api, endpoints()).checks();
+        }
+        UpgradeGate gate = new UpgradeGate(api, endpoints(), allowDrained);
+        return agent == null ? gate.checks() : gate.checks(agent, version == null ? Version.ROLLCALL : version);
     }
 
     static void print(List<CheckOutcome> checks, PrintWriter out) {
-        print(checks, check -> true, out);
+        print(checks, CheckOutcome::isDecisive, out);
     }
 
     private static void print(List<CheckOutcome> checks, Predicate<CheckOutcome> decisive, PrintWriter out) {

@@ -32,12 +32,16 @@ final class AddressChecks {
                 }
             }
         }
-        boolean local = report.members().stream()
-                .flatMap(member -> member.urls().stream())
-                .anyMatch(url -> HostAddress.isLoopback(host(url)));
+        List<String> local = report.members().stream()
+                .flatMap(member -> member.urls().stream()
+                        .filter(url -> HostAddress.isLoopback(host(url)))
+                        .map(url -> url + " of " + member.label()))
+                .toList();
         return CheckOutcome.of(
                 "addresses",
-                local ? "only this machine can use some of them" : "other machines can use all of them",
+                local.isEmpty()
+                        ? "other machines can use the URLs of all members"
+                        : "other machines cannot use " + Diagnosis.names(local.stream()),
                 findings);
     }
 

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param version the {@linkplain Builds build} of Rollcall, or the version of etcd after {@link #ETCD}; empty if it is neither
  * @param metrics empty if the agent does not serve them at this port
  * @param clock null if unknown
+ * @param warnings what it has ignored in requests
  * @param xds that field of {@code /v1/agent}; null if the agent has had no xDS client
  */
 record AgentReport(
@@ -26,6 +27,7 @@ record AgentReport(
         MetricSamples metrics,
         @Nullable ClockOffset clock,
         List<CheckOutcome.Finding> refusals,
+        List<JsonObject> warnings,
         @Nullable JsonObject xds) {
     AgentReport(
             @Nullable Failure failure,
@@ -33,7 +35,7 @@ record AgentReport(
             String version,
             MetricSamples metrics,
             @Nullable ClockOffset clock) {
-        this(failure, unready, version, metrics, clock, List.of(), null);
+        this(failure, unready, version, metrics, clock, List.of(), List.of(), null);
     }
 
     static final String ETCD = "etcd ";

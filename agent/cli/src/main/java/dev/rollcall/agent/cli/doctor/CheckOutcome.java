@@ -12,6 +12,8 @@ import java.util.Set;
  * @param findings what needs action
  */
 public record CheckOutcome(String name, String summary, boolean skipped, List<Finding> findings) {
+    static final String REQUESTS = "requests";
+
     private static final Set<String> TRANSIENT = Set.of("agents", "leader", "data");
 
     /**
@@ -21,6 +23,11 @@ public record CheckOutcome(String name, String summary, boolean skipped, List<Fi
      * @param action what the operator can do, in one line
      */
     public record Finding(String problem, String action) {}
+
+    /** Whether the findings of this check are problems, and not only warnings. */
+    public boolean isDecisive() {
+        return !name.equals(REQUESTS);
+    }
 
     /** Whether there is a problem that can pass by itself within seconds, such as an election. */
     public boolean mayBeTransient() {

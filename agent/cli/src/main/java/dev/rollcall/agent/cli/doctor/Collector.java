@@ -196,8 +196,10 @@ final class Collector {
         return objects(get(endpoints, path, key), key);
     }
 
-    private static List<JsonObject> objects(JsonObject response, String key) {
-        return ListedMember.objects(response.getJsonArray(key, new JsonArray())).toList();
+    static List<JsonObject> objects(JsonObject response, String key) {
+        return response.getValue(key) instanceof JsonArray array
+                ? ListedMember.objects(array).toList()
+                : List.of();
     }
 
     /** The first response with an array of this name, or an empty object. */
@@ -242,7 +244,8 @@ final class Collector {
                     samples,
                     clock,
                     refusals(self),
-                    xds(self));
+                    objects(document(self), "warnings"),
+                    document(self).getValue("xds") instanceof JsonObject xds ? xds : null);
         } catch (IOException e) {
             return unreachable(endpoint, e);
         }
@@ -276,27 +279,24 @@ final class Collector {
                     "shows its services to users only, so they were not examined",
                     "give a valid --user, --token or --cert"));
         }
-        try {
-            JsonObject agent = response.ok() ? new JsonObject(response.body()) : new JsonObject();
-            return Stream.concat(objects(agent, "services").stream(), objects(agent, "refusals").stream())
-                    .filter(service -> service.getValue("refusal") != null)
-                    .map(service -> new CheckOutcome.Finding(
-                            "could not register " + service.getValue("service")
-                                    + (service.containsKey("time") ? " at " + service.getValue("time") : ""),
-                            String.valueOf(service.getValue("refusal"))))
-                    .distinct()
-                    .limit(EXPLAINED_SERVICES)
-                    .toList();
-        } catch (DecodeException | ClassCastException otherProgram) {
-            return List.of();
-        }
+        JsonObject agent = document(response);
+        return Stream.concat(objects(agent, "services").stream(), objects(agent, "refusals").stream())
+                .filter(service -> service.getValue("refusal") != null)
+                .map(service -> new CheckOutcome.Finding(
+                        "could not register " + service.getValue("service")
+                                + (service.containsKey("time") ? " at " + service.getValue("time") : ""),
+                        String.valueOf(service.getValue("refusal"))))
+                .distinct()
+                .limit(EXPLAINED_SERVICES)
+                .toList();
     }
 
-    private static @Nullable JsonObject xds(AgentApi.Response response) {
+    /** Returns an empty object for an error, and for the response of another program. */
+    private static JsonObject document(AgentApi.Response response) {
         try {
-            return response.ok() ? new JsonObject(response.body()).getJsonObject("xds") : null;
-        } catch (DecodeException | ClassCastException otherProgram) {
-            return null;
+            return response.ok() ? new JsonObject(response.body()) : new JsonObject();
+        } catch (DecodeException otherProgram) {
+            return new JsonObject();
         }
     }
 

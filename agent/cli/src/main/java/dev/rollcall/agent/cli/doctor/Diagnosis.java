@@ -59,7 +59,8 @@ public record Diagnosis(List<CheckOutcome> checks, Set<Endpoint> agents) {
                 : Stream.of(
                                 Stream.of(agents),
                                 CHECKS.stream().map(check -> check.apply(report)),
-                                XdsChecks.xds(report).stream())
+                                XdsChecks.xds(report).stream(),
+                                ServiceChecks.requests(report).stream())
                         .flatMap(Function.identity())
                         .toList();
     }

@@ -56,7 +56,7 @@ final class FleetChecks {
         return CheckOutcome.of(
                 "fleet",
                 alive.size() + (alive.size() == 1 ? " agent, " : " agents, ") + clients + " of them client agents"
-                        + (vanished.isEmpty() ? "" : "; " + vanished.size() + " more vanished"),
+                        + (vanished.isEmpty() ? "" : "; " + vanished.size() + " more vanished: " + ids(vanished)),
                 findings);
     }
 

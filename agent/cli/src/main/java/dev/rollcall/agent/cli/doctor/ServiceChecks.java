@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -34,6 +35,12 @@ final class ServiceChecks {
                                 + " stay in the lists as suspect, for up to 10 minutes",
                         "check the network and the machines of their agents; if they are really gone: 'rollcall services"
                                 + " confirm " + name + "'"));
+            } else if (lacksEndpoints(service) && count(service, "draining") > 0) {
+                findings.add(new Finding(
+                        name + " has no endpoint: " + count(service, "draining") + " of its "
+                                + number(service, "instances") + " instances are drained" + example(service, "; "),
+                        "run 'rollcall drain --undo' on their hosts, or 'rollcall drain " + name
+                                + "/ID --undo'; 'rollcall instances " + name + "' has the IDs and reasons"));
             } else if (lacksEndpoints(service)) {
                 findings.add(new Finding(
                         name + " has no endpoint: none of its " + number(service, "instances") + " instances is healthy"
@@ -68,6 +75,20 @@ final class ServiceChecks {
                 "services", services + (services == 1 ? " service" : " services") + failures(report), findings);
     }
 
+    /** Returns nothing unless an agent has ignored a part of a request. */
+    static Optional<CheckOutcome> requests(ClusterReport report) {
+        List<Finding> findings = new ArrayList<>();
+        report.agents()
+                .forEach((name, agent) -> agent.warnings()
+                        .forEach(each -> findings.add(new Finding(
+                                name + " ignored a part of a request: " + each.getValue("warning"),
+                                "correct the Consul client at " + each.getValue("client") + ", which last sent it at "
+                                        + each.getValue("time")))));
+        return findings.isEmpty()
+                ? Optional.empty()
+                : Optional.of(CheckOutcome.of(CheckOutcome.REQUESTS, "", findings));
+    }
+
     /** Failing instances need no action while their services have endpoints. */
     private static String failures(ClusterReport report) {
         List<JsonObject> services = report.services().stream()
@@ -100,7 +121,11 @@ final class ServiceChecks {
     }
 
     static long failing(JsonObject service) {
-        return service.getValue("statuses") instanceof JsonObject statuses ? number(statuses, "critical") : 0;
+        return count(service, "critical");
+    }
+
+    private static long count(JsonObject service, String status) {
+        return service.getValue("statuses") instanceof JsonObject statuses ? number(statuses, status) : 0;
     }
 
     private static long number(JsonObject object, String key) {

@@ -6,6 +6,7 @@ import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -17,15 +18,29 @@ public final class UpgradeGate {
     /** With a problem in one of these checks, another stopped agent can cost the quorum or the last endpoint of a service. */
     private static final Set<String> DECISIVE = Set.of("agents", "leader", "ports", "data", "alarms", INSTANCES);
 
-    private UpgradeGate() {}
+    private final AgentApi api;
+    private final List<Endpoint> endpoints;
+    private final boolean allowDrained;
 
-    /** Runs all checks of {@link Diagnosis}, and checks that these agents have registered their instances again. */
-    public static List<CheckOutcome> checks(AgentApi api, List<Endpoint> endpoints) {
+    public UpgradeGate(AgentApi api, List<Endpoint> endpoints, boolean allowDrained) {
+        this.api = api;
+        this.endpoints = endpoints;
+        this.allowDrained = allowDrained;
+    }
+
+    /** Runs all checks of {@link Diagnosis}, and checks that the given agents have registered their instances again. */
+    public List<CheckOutcome> checks() {
+        return withDiagnosis(instances());
+    }
+
+    /** Like {@link #checks()}, for the agents with this name or address, which only the store has to know. */
+    public List<CheckOutcome> checks(String agent, String version) {
+        return withDiagnosis(instances(agent, version));
+    }
+
+    private List<CheckOutcome> withDiagnosis(CheckOutcome instances) {
         List<CheckOutcome> checks = new ArrayList<>(Diagnosis.of(api, endpoints).checks());
-        // Otherwise no agent responds.
-        if (checks.size() > 1) {
-            checks.add(instances(api, endpoints));
-        }
+        checks.add(instances);
         return checks;
     }
 
@@ -34,44 +49,145 @@ public final class UpgradeGate {
         return DECISIVE.contains(check.name());
     }
 
-    static CheckOutcome instances(AgentApi api, List<Endpoint> endpoints) {
+    CheckOutcome instances() {
         List<Finding> findings = new ArrayList<>();
         for (Endpoint endpoint : endpoints) {
             try {
-                AgentApi.Response response = api.get(endpoint, "/v1/agent");
-                if (response.ok() && new JsonObject(response.body()).getValue("services") instanceof JsonArray all) {
-                    ListedMember.objects(all)
-                            .filter(UpgradeGate::isPending)
-                            .forEach(instance -> findings.add(pending(endpoint, instance)));
-                } else {
-                    findings.add(unlisted(endpoint, "status " + response.status()));
-                }
+                findings.addAll(withoutTraffic(endpoint.toString(), list(endpoint, "/v1/agent", "services")));
             } catch (IOException e) {
-                findings.add(unlisted(endpoint, String.valueOf(e.getMessage())));
-            } catch (DecodeException e) {
-                findings.add(unlisted(endpoint, "the response is not JSON"));
+                findings.add(new Finding(
+                        endpoint + " does not list its instances: " + e.getMessage(),
+                        "wait until the agent is ready; if it listens on localhost only, give a voter in --endpoints and add --agent "
+                                + endpoint.host()));
             }
         }
-        return CheckOutcome.of(INSTANCES, "the given agents have registered theirs", findings);
+        return CheckOutcome.of(
+                INSTANCES,
+                "those of " + Diagnosis.names(endpoints.stream().map(Endpoint::toString)) + " are registered",
+                findings);
     }
 
-    /** Waiting does not help an instance that is critical or in maintenance. */
+    CheckOutcome instances(String name, String version) {
+        List<Finding> findings = new ArrayList<>();
+        try {
+            List<JsonObject> agents = list(endpoints.get(0), "/v1/agents", "agents").stream()
+                    .filter(agent -> name.equals(agent.getValue("id")) || name.equals(agent.getValue("address")))
+                    .toList();
+            if (agents.isEmpty()) {
+                findings.add(new Finding(
+                        "'rollcall agents' does not list " + name,
+                        "wait until it has started; an agent before 0.2.0, or one whose user may not write rollcall/agents/USER/,"
+                                + " is never listed: run this command on its host, without --agent"));
+            }
+            for (JsonObject agent : agents) {
+                findings.addAll(ofRecord(agent, version));
+            }
+        } catch (IOException e) {
+            findings.add(new Finding(
+                    name + " cannot be examined through " + endpoints.get(0) + ": " + e.getMessage(),
+                    "wait until it runs; with authentication, give a --user that may write its services"));
+        }
+        return CheckOutcome.of(INSTANCES, name + " runs " + version + " and has registered its instances", findings);
+    }
+
+    private List<Finding> ofRecord(JsonObject agent, String version) throws IOException {
+        String id = agent.getString("id");
+        if (agent.getValue("started") == null) {
+            return List.of(new Finding(
+                    "the member " + id + " has written no record", "give it in --endpoints, without --agent"));
+        }
+        if (!"alive".equals(agent.getValue("state")) || !version.equals(agent.getValue("version"))) {
+            return List.of(new Finding(
+                    id + " does not run " + version + " yet: its last run, with " + agent.getValue("version")
+                            + ", is listed as " + agent.getValue("state"),
+                    "start it and wait; to expect another version, add --agent-version"));
+        }
+        List<JsonObject> instances = instancesOfRun(agent);
+        if (!instances.isEmpty()) {
+            // Records outlast a handover and a crash, but only a running agent responds to this request.
+            JsonObject first = instances.get(0);
+            list(
+                    endpoints.get(0),
+                    "/v1/services/" + first.getValue("service") + "/instances/" + first.getValue("id") + "/checks",
+                    "checks");
+            // The next run may have responded, which has then replaced that record.
+            instances = instancesOfRun(agent);
+        }
+        if (instances.size() < agent.getInteger("instances")) {
+            return List.of(new Finding(
+                    id + " has registered " + instances.size() + " of its " + agent.getValue("instances")
+                            + " instances since its start",
+                    "wait; if it lasts, run 'rollcall doctor' on its host"));
+        }
+        return withoutTraffic(id, instances);
+    }
+
+    /** Returns the instances that the listed run of an agent has written. */
+    private List<JsonObject> instancesOfRun(JsonObject agent) throws IOException {
+        long epoch = Instant.parse(agent.getString("started")).toEpochMilli();
+        List<JsonObject> instances = new ArrayList<>();
+        for (Object service : agent.getJsonArray("services")) {
+            for (JsonObject instance : list(endpoints.get(0), "/v1/services/" + service + "?all=true", "instances")) {
+                JsonObject owner = instance.getJsonObject("agent");
+                if (owner.getString("id").equals(agent.getString("id")) && owner.getLong("epoch") == epoch) {
+                    instances.add(instance.put("state", "registered"));
+                }
+            }
+        }
+        return instances;
+    }
+
+    private List<JsonObject> list(Endpoint endpoint, String path, String field) throws IOException {
+        AgentApi.Response response = api.get(endpoint, path);
+        try {
+            JsonObject body = new JsonObject(response.body());
+            if (response.ok() && body.getValue(field) instanceof JsonArray) {
+                return Collector.objects(body, field);
+            }
+            throw new IOException(body.getString("detail", "status " + response.status()));
+        } catch (DecodeException e) {
+            throw new IOException("status " + response.status() + ", and the response is not JSON", e);
+        }
+    }
+
+    private List<Finding> withoutTraffic(String agent, List<JsonObject> instances) {
+        List<Finding> findings = new ArrayList<>();
+        for (JsonObject instance : instances) {
+            if (isPending(instance)) {
+                findings.add(pending(agent, instance));
+            } else if ("draining".equals(instance.getValue("status"))
+                    && !instance.containsKey("external")
+                    && !allowDrained) {
+                findings.add(drained(agent, instance));
+            }
+        }
+        return findings;
+    }
+
+    /** Waiting does not help an instance that is critical. */
     private static boolean isPending(JsonObject instance) {
         return switch (String.valueOf(instance.getValue("status"))) {
-            case "starting" -> true;
+            case "starting", "suspect" -> true;
             case "passing", "warning" -> !"registered".equals(instance.getValue("state"));
             default -> false;
         };
     }
 
-    private static Finding pending(Endpoint endpoint, JsonObject instance) {
+    private static Finding pending(String agent, JsonObject instance) {
         return new Finding(
-                instance.getValue("id") + " of " + endpoint + " gets no traffic yet: its status is "
+                instance.getValue("id") + " of " + agent + " gets no traffic yet: its status is "
                         + instance.getValue("status") + ", its registration " + instance.getValue("state"),
                 "wait; if it lasts, see its checks with 'rollcall instances " + instance.getValue("service") + "'");
     }
 
-    private static Finding unlisted(Endpoint endpoint, String reason) {
-        return new Finding(endpoint + " does not list its instances: " + reason, "wait until the agent is ready");
+    private static Finding drained(String agent, JsonObject instance) {
+        String name = instance.getValue("service") + "/" + instance.getValue("id");
+        String reason = instance.getString("reason", "");
+        return new Finding(
+                name + " of " + agent + " is drained, which a restart does not end"
+                        + (reason.isEmpty() ? "" : ": " + reason),
+                "run 'rollcall drain --undo' on its host, or 'rollcall drain " + name
+                        + " --undo', or end the maintenance of"
+                        + " the agent; if it is to stay drained, add --allow-drained");
     }
 }

@@ -193,6 +193,7 @@ class DiagnosisTest {
                 MetricSamples.NONE,
                 null,
                 List.of(),
+                List.of(),
                 JsonObject.of("streams", 1, "rejections", 2, "lastRejection", last));
         CheckOutcome check = XdsChecks.xds(new ClusterReport(
                         NOW,

@@ -10,6 +10,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class UpgradeGateTest {
+    private static final List<Endpoint> ENDPOINTS = List.of(new Endpoint("10.0.0.1", 2379));
+
     @ParameterizedTest
     @CsvSource({
         "passing, registered, 0",
@@ -17,7 +19,7 @@ class UpgradeGateTest {
         "passing, waiting, 1",
         "warning, conflict, 1",
         "critical, waiting, 0",
-        "draining, registered, 0"
+        "draining, registered, 1"
     })
     void waitsForInstancesThatWillGetTraffic(String status, String state, int problems) {
         CheckOutcome check = instances(200, """
@@ -33,8 +35,34 @@ class UpgradeGateTest {
                 instances(503, "{}").findings().get(0).problem());
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "side,     alive,    3, 2000, passing,  200, ''",
+        "10.0.0.7, alive,    3, 2000, passing,  200, ''",
+        "other,    alive,    3, 2000, passing,  200, does not list other",
+        "side,     vanished, 3, 2000, passing,  200, listed as vanished",
+        "side,     alive,    2, 2000, passing,  200, does not run 3 yet",
+        "side,     alive,    3, 1000, passing,  200, 0 of its 1 instances",
+        "side,     alive,    3, 2000, passing,  503, cannot be examined",
+        "side,     alive,    3, 2000, starting, 200, gets no traffic yet",
+        "side,     alive,    3, 2000, draining, 200, drain --undo"
+    })
+    void judgesAnAgentByTheRecordsOfItsCurrentRun(
+            String name, String state, String version, long epoch, String status, int reply, String expected) {
+        String body = """
+                {"agents":[{"id":"side","address":"10.0.0.7","state":"%s","version":"%s",
+                            "started":"1970-01-01T00:00:02Z","services":["web"],"instances":1}],
+                 "instances":[{"service":"web","id":"w1","agent":{"id":"side","epoch":%d},"status":"%s"}],
+                 "checks":[]}""".formatted(state, version, epoch, status);
+        AgentApi api = (endpoint, path) -> new AgentApi.Response(path.endsWith("/checks") ? reply : 200, body, 0);
+        var findings =
+                new UpgradeGate(api, ENDPOINTS, false).instances(name, "3").findings();
+        assertEquals(expected.isEmpty(), findings.isEmpty(), findings::toString);
+        assertTrue(findings.toString().contains(expected), findings::toString);
+    }
+
     private static CheckOutcome instances(int status, String body) {
-        return UpgradeGate.instances(
-                (endpoint, path) -> new AgentApi.Response(status, body, 0), List.of(new Endpoint("10.0.0.1", 2379)));
+        return new UpgradeGate((endpoint, path) -> new AgentApi.Response(status, body, 0), ENDPOINTS, false)
+                .instances();
     }
 }
