@@ -3,22 +3,30 @@ package dev.rollcall.agent.cli;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.store.TokenFormats;
 import dev.rollcall.storage.api.AuthEnableRequest;
 import dev.rollcall.storage.api.AuthRoleAddRequest;
+import dev.rollcall.storage.api.AuthRoleGetRequest;
+import dev.rollcall.storage.api.AuthRoleGetResponse;
 import dev.rollcall.storage.api.AuthRoleGrantPermissionRequest;
+import dev.rollcall.storage.api.AuthRoleRevokePermissionRequest;
 import dev.rollcall.storage.api.AuthUserAddRequest;
 import dev.rollcall.storage.api.AuthUserGetRequest;
+import dev.rollcall.storage.api.AuthUserGetResponse;
 import dev.rollcall.storage.api.AuthUserGrantRoleRequest;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.Permission;
 import io.vertx.core.json.JsonObject;
+import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -49,9 +57,14 @@ final class AuthCommand implements Runnable {
 
         /** Sends a request, and returns false for this error. */
         final boolean apply(EtcdError harmless, EtcdMethod method, Message request) {
+            return send(harmless, method, request, Empty.parser()) != null;
+        }
 
+        /** Sends a request, and returns null for this error. */
+        final <T extends Message> @Nullable T send(
+                EtcdError harmless, EtcdMethod method, Message request, Parser<T> parser) {
             try (BlockingEtcdClient calls = etcdClient()) {
-                return calls.callUnless(harmless, method, request, Empty.parser()) != null;
+                return calls.callUnless(harmless, method, request, parser);
             } finally {
                 logInAgainIfEnded();
             }
@@ -75,6 +88,10 @@ final class AuthCommand implements Runnable {
                 lines.add("user " + name + " is created: its password is in " + file);
                 passwordFiles.put(name, file.toString());
             }
+            grant(name, role);
+        }
+
+        final void grant(String name, String role) {
             apply(
                     EtcdError.ROLE_EXISTS,
                     EtcdMethod.USER_GRANT_ROLE,
@@ -150,11 +167,13 @@ final class AuthCommand implements Runnable {
     @Command(
             name = "grant-service",
             description = {
-                "Creates the user and the role for the agents of a service. They may change that service only, and read all.",
+                "Creates the user and the roles for the agents of a service. They may change that service only, and read all.",
                 "The password of a new user is read from the directory, or created there."
             },
             footer = {"", "Example: rollcall auth grant-service 'team-a-*'"})
     static final class GrantService extends Change {
+        private static final Pattern AGENT_RECORDS = Pattern.compile("rollcall/agents/((?:[\\w.-]|%40)+)/");
+
         @Parameters(paramLabel = "SERVICE", description = "a name, or a prefix that ends with *")
         private String service = "";
 
@@ -190,16 +209,54 @@ final class AuthCommand implements Runnable {
                 // It confirms a mass loss.
                 permissions.add(key(Permission.Type.READWRITE, "rollcall/instances/" + service));
             }
-            permissions.add(prefix(
-                    Permission.Type.READWRITE,
-                    "rollcall/agents/" + URLEncoder.encode(user, StandardCharsets.UTF_8) + "/"));
             String role = "service-" + service;
             role(role, permissions);
+            separateAgentRecords(role);
             user(user, role);
+            grantAgentRecords(user);
             return report(
                     JsonObject.of("user", user, "role", role),
                     "user " + user + " may change " + service + ": start its agents with --agent-user " + user
                             + " --agent-password-file FILE");
+        }
+
+        /** Several users can share the role of a service, so each has a second one for the records of its agents. */
+        private void grantAgentRecords(String user) {
+            String keys = "rollcall/agents/" + URLEncoder.encode(user, StandardCharsets.UTF_8) + "/";
+            role("agents-" + user, List.of(prefix(Permission.Type.READWRITE, keys)));
+            grant(user, "agents-" + user);
+        }
+
+        /** A role of 0.2.0 includes the agent records of all its users. Each user gets its own before the role loses them. */
+        private void separateAgentRecords(String role) {
+            AuthRoleGetResponse granted = send(
+                    EtcdError.ROLE_NOT_FOUND,
+                    EtcdMethod.ROLE_GET,
+                    AuthRoleGetRequest.newBuilder().setRole(role).build(),
+                    AuthRoleGetResponse.parser());
+            for (Permission permission : granted == null ? List.<Permission>of() : granted.getPermList()) {
+                Matcher records = AGENT_RECORDS.matcher(permission.getKey().toStringUtf8());
+                if (!records.matches()) {
+                    continue;
+                }
+                String user = URLDecoder.decode(records.group(1), StandardCharsets.UTF_8);
+                AuthUserGetResponse found = send(
+                        EtcdError.USER_NOT_FOUND,
+                        EtcdMethod.USER_GET,
+                        AuthUserGetRequest.newBuilder().setName(user).build(),
+                        AuthUserGetResponse.parser());
+                if (found != null && found.getRolesList().contains(role)) {
+                    grantAgentRecords(user);
+                }
+                apply(
+                        EtcdError.ROLE_NOT_FOUND,
+                        EtcdMethod.ROLE_REVOKE_PERMISSION,
+                        AuthRoleRevokePermissionRequest.newBuilder()
+                                .setRole(role)
+                                .setKey(permission.getKey())
+                                .setRangeEnd(permission.getRangeEnd())
+                                .build());
+            }
         }
     }
 }
