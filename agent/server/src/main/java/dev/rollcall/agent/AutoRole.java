@@ -360,10 +360,13 @@ final class AutoRole implements AgentRole {
     }
 
     private String zone() {
-        return config.discovery().services().stream()
-                .map(ServiceDefinition::zone)
-                .findFirst()
-                .orElse("");
+        String own = config.discovery().zone();
+        return !own.isEmpty()
+                ? own
+                : config.discovery().services().stream()
+                        .map(ServiceDefinition::zone)
+                        .findFirst()
+                        .orElse("");
     }
 
     private static <T> T await(Future<T> future) throws InterruptedException, ExecutionException, TimeoutException {
