@@ -173,7 +173,7 @@ final class Discovery {
                 users.consul(),
                 registry.table(),
                 catalog,
-                new NodeChecks(operations.nodes(), self),
+                new NodeChecks(operations.nodes(), self, registry.services()),
                 agentId,
                 datacenter,
                 blockingQueries,

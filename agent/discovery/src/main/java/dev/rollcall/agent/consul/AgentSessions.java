@@ -109,14 +109,24 @@ public final class AgentSessions {
         return lookup.isStale()
                 ? Future.failedFuture(new RefusedOperation(
                         RefusedOperation.Kind.BUSY, "this agent has not loaded the health checks yet: try again"))
-                : catalog.withInstancesOf(session.node()).compose(services -> checks(session, services));
+                : ownChecks(session)
+                        .compose(own -> !own.missing()
+                                ? Future.succeededFuture(own)
+                                : catalog.withInstancesOf(session.node())
+                                        .compose(services -> checks(session, services)));
+    }
+
+    /** Any record can claim a node, so the node itself and the registrations of this agent are searched first. */
+    private Future<SessionChecks.State> ownChecks(Session session) {
+        return nodes.ownServices(session)
+                .compose(names -> Future.all(names.stream()
+                        .map(name -> lookup.inspect(name).map(Lookup.Found::view))
+                        .toList()))
+                .compose(views -> checks(session, views.list()));
     }
 
     private Future<SessionChecks.State> checks(Session session, List<ServiceView> services) {
-        SessionChecks.State state = SessionChecks.of(session, services, List.of());
-        return state.ofNode()
-                ? nodes.of(session.node()).map(ofNode -> SessionChecks.of(session, services, ofNode))
-                : Future.succeededFuture(state);
+        return nodes.of(session.node()).map(ofNode -> SessionChecks.of(session, services, ofNode));
     }
 
     /** Fails if no user of this agent may renew or end a session, whose creator has a token that will expire. */

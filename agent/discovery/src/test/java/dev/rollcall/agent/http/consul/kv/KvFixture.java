@@ -105,7 +105,7 @@ final class KvFixture implements AutoCloseable {
                 self,
                 table::isOutdated,
                 1 << 20);
-        nodes = new NodeChecks(list, self);
+        nodes = new NodeChecks(list, self, id -> Future.succeededFuture(List.of()));
         routes = new KvRoutes(
                 vertx,
                 TestGate.of(vertx, backend),
