@@ -1,6 +1,7 @@
 package dev.rollcall.registry.agents;
 
 import dev.rollcall.registry.model.Footprint;
+import dev.rollcall.registry.model.KeyBudget;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import io.vertx.core.Future;
@@ -8,8 +9,10 @@ import io.vertx.core.json.JsonObject;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.LongSupplier;
@@ -25,24 +28,23 @@ public final class AgentList {
     private final LongSupplier nowMs;
     private final long maxBytes;
 
-    /** An agent, and whether it still renews its lease. */
-    public record Entry(AgentRecord agent, boolean alive) {
+    /**
+     * An agent, and whether it still renews its lease.
+     *
+     * @param claimant the user that has written the record, as in its key; empty if the record is trusted
+     */
+    public record Entry(AgentRecord agent, boolean alive, String claimant) {
+        public Entry shown(String role, List<String> services) {
+            return new Entry(agent.shown(role, services), alive, claimant);
+        }
+
         public JsonObject toJson() {
             return agent.toJson().put("state", alive ? "alive" : agent.started() == null ? "unreachable" : "vanished");
         }
     }
 
-    /** Thrown if a list does not fit into its memory. */
-    public static final class TooLargeException extends RuntimeException {
-        TooLargeException(long maxBytes) {
-            super(
-                    "the list of agents needs more than the " + maxBytes
-                            + " bytes that this agent has for it: ask an agent with more memory",
-                    null,
-                    false,
-                    false);
-        }
-    }
+    /** @param incomplete whether agents of the largest users are missing, because the list has reached its limit */
+    public record Listing(List<Entry> entries, boolean incomplete) {}
 
     /** @param maxBytes limit of the memory of one list */
     public AgentList(KeyValue store, LongSupplier nowMs, long maxBytes) {
@@ -53,12 +55,12 @@ public final class AgentList {
 
     /**
      * Returns agents, ordered by id. Of the runs of an agent, only the last one at each address counts, and none that has vanished
-     * if another one is alive.
+     * if another one is alive. No user hides the agents of another one.
      *
      * @param service selects the agents whose clients use it; null for all
      * @param stale whether one member responds, which works without a quorum
      */
-    public Future<List<Entry>> read(@Nullable String service, boolean stale) {
+    public Future<Listing> read(@Nullable String service, boolean stale) {
         Scan scan = new Scan(service);
         return store.scan(AgentRecord.PREFIX, stale, page -> page.forEach(scan::add))
                 .map(end -> scan.result());
@@ -67,9 +69,8 @@ public final class AgentList {
     private final class Scan {
         private final @Nullable String service;
         private final Instant oldest = Instant.ofEpochMilli(nowMs.getAsLong()).minus(AgentRecord.VANISHED_FOR);
-        private final List<Entry> entries = new ArrayList<>();
-        private String lastKey = "";
-        private long bytes;
+        private final Map<String, Entry> byKey = new HashMap<>();
+        private final KeyBudget budget = new KeyBudget(maxBytes);
 
         Scan(@Nullable String service) {
             this.service = service;
@@ -77,21 +78,21 @@ public final class AgentList {
 
         /** The key with the lease follows that of its record. */
         void add(Pair pair) {
-            if (pair.key().endsWith(AgentRecord.ALIVE)) {
-                if (pair.key().equals(lastKey + AgentRecord.ALIVE)) {
-                    entries.set(
-                            entries.size() - 1,
-                            new Entry(entries.get(entries.size() - 1).agent(), true));
-                }
+            String key = pair.key();
+            if (key.endsWith(AgentRecord.ALIVE)) {
+                byKey.computeIfPresent(
+                        key.substring(0, key.length() - AgentRecord.ALIVE.length()),
+                        (record, entry) -> new Entry(entry.agent(), true, entry.claimant()));
                 return;
             }
-            AgentRecord agent = bytes > maxBytes ? null : AgentRecord.decode(pair.value());
+            AgentRecord agent = AgentRecord.decode(pair.value());
             if (agent != null && isWanted(agent)) {
-                lastKey = pair.key();
-                entries.add(new Entry(agent.shown(agent.role(), agent.services()), false));
-                bytes += ENTRY_BYTES
-                        + Footprint.of(agent.id(), agent.address(), agent.role(), agent.zone(), agent.version())
+                String claimant = AgentRecord.isTrusted(key) ? "" : KeyBudget.ownerOf(key);
+                byKey.put(key, new Entry(agent.shown(agent.role(), agent.services()), false, claimant));
+                long bytes = ENTRY_BYTES
+                        + Footprint.of(key, agent.id(), agent.address(), agent.role(), agent.zone(), agent.version())
                         + Footprint.of(agent.services().toArray(String[]::new));
+                budget.put(key, bytes).forEach(byKey::remove);
             }
         }
 
@@ -100,21 +101,21 @@ public final class AgentList {
                     && (service == null || agent.usesMore() || agent.uses().contains(service));
         }
 
-        List<Entry> result() {
-            if (bytes > maxBytes) {
-                throw new TooLargeException(maxBytes);
-            }
+        Listing result() {
+            List<Entry> entries = new ArrayList<>(byKey.values());
             entries.sort(Comparator.comparing((Entry entry) -> entry.agent().id())
+                    .thenComparing(Entry::claimant)
                     .thenComparing(entry -> !entry.alive())
                     .thenComparing(
                             entry -> Objects.requireNonNull(entry.agent().started()), Comparator.reverseOrder()));
             List<Entry> shown = new ArrayList<>();
             Set<String> addresses = new HashSet<>();
-            String id = "";
+            List<String> previous = List.of();
             for (Entry entry : entries) {
-                boolean first = !entry.agent().id().equals(id);
+                List<String> identity = List.of(entry.claimant(), entry.agent().id());
+                boolean first = !identity.equals(previous);
                 if (first) {
-                    id = entry.agent().id();
+                    previous = identity;
                     addresses.clear();
                 }
                 if (addresses.add(entry.agent().address())
@@ -123,7 +124,7 @@ public final class AgentList {
                     shown.add(entry);
                 }
             }
-            return shown;
+            return new Listing(shown, budget.hasEvicted());
         }
     }
 }

@@ -92,6 +92,11 @@ public record AgentRecord(
         return vanished == null ? json : json.put("vanished", vanished.toString());
     }
 
+    /** Whether only voters and operators may write a key. Any other record is a claim of the user of a service. */
+    static boolean isTrusted(String key) {
+        return key.startsWith(prefixOf("")) || key.startsWith(prefixOf("rollcall-voter"));
+    }
+
     /** Returns null if a value is no record. Any client of the store may have written it. */
     static @Nullable AgentRecord decode(String value) {
         if (value.length() > MAX_CHARACTERS) {

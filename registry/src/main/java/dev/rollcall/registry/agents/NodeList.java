@@ -15,13 +15,15 @@ import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
@@ -108,11 +110,11 @@ public final class NodeList {
         return loop.call(() -> following == null ? Future.succeededFuture() : following.external.await(revision));
     }
 
-    /** Returns the keys of the records of an agent that has vanished. */
-    public Future<List<String>> vanishedKeys(String name) {
+    /** Returns the keys of the records with the name of a host, if their agent has vanished or is not that host. */
+    public Future<List<String>> obsoleteKeys(Host host) {
         usedNanos = loop.nanoTime();
         return loop.call(
-                () -> load().map(nodes -> following == null ? List.of() : following.agents.hosts.vanishedKeys(name)));
+                () -> load().map(nodes -> following == null ? List.of() : following.agents.hosts.obsoleteKeys(host)));
     }
 
     private void changed() {
@@ -153,32 +155,29 @@ public final class NodeList {
                 following = null;
                 changed();
             } else {
+                Stream.of(agents, external)
+                        .filter(range -> range.hosts.hasSpaceAgain())
+                        .forEach(range -> range.mirror.relist());
                 update(members.refresh()).onComplete(done -> loop.after(ServerList.REFRESH_MS, this::tick));
             }
         }
 
         Nodes build() {
-            SortedMap<String, Host> byName = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-            agents.hosts.addTo(byName, loop.currentTimeMillis());
+            NavigableMap<String, Host> byName = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+            Map<String, Host> withoutAgent = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+            external.hosts.addTo(withoutAgent, loop.currentTimeMillis());
             for (Server server : servers) {
                 Agent agent = server.responds() ? Agent.ALIVE : Agent.VANISHED;
-                byName.merge(
+                byName.put(
                         server.name(),
-                        new Host(server.name(), server.address(), agent, NodeState.NONE, 0),
-                        (stored, member) -> stored.address().isEmpty()
-                                ? new Host(
-                                        stored.name(),
-                                        member.address(),
-                                        stored.agent(),
-                                        stored.state(),
-                                        stored.revision())
-                                : stored);
+                        agents.hosts.describe(new Host(server.name(), server.address(), agent, NodeState.NONE, 0)));
             }
+            agents.hosts.addTo(byName, loop.currentTimeMillis(), withoutAgent::containsKey);
             byName.merge(
                     self.get().name(),
                     self.get(),
                     (stored, own) -> new Host(own.name(), own.address(), own.agent(), own.state(), stored.revision()));
-            external.hosts.addTo(byName, loop.currentTimeMillis());
+            withoutAgent.forEach(byName::putIfAbsent);
             return new Nodes(
                     Collections.unmodifiableSortedMap(byName),
                     servers,

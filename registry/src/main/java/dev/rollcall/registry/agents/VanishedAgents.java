@@ -4,6 +4,7 @@ import dev.rollcall.net.store.KeyMirror;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.Footprint;
+import dev.rollcall.registry.model.KeyBudget;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Compare;
@@ -12,13 +13,16 @@ import dev.rollcall.registry.port.KeyValue.Get;
 import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Put;
+import dev.rollcall.registry.port.KeyValueException;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
@@ -32,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 @API(status = API.Status.INTERNAL)
 public final class VanishedAgents {
-    /** Maximum number of vanished agents that stay listed. */
+    /** Maximum number of vanished agents of one user that stay listed. */
     public static final int MAX_VANISHED = 10_000;
 
     private static final long CALL_TIMEOUT_MS = 5_000;
@@ -41,7 +45,7 @@ public final class VanishedAgents {
     /** Agents that have lost their lease in an outage get some time to return without a write for each. */
     private static final long DELAY_MS = 1_000;
 
-    private static final int RUN_BYTES = 120;
+    private static final int RUN_BYTES = 180;
 
     private final EventLoopExecutor loop;
     private final KeyValue store;
@@ -51,7 +55,7 @@ public final class VanishedAgents {
     private final NavigableMap<String, Run> runs = new TreeMap<>();
 
     private @Nullable KeyMirror<Change> mirror;
-    private long bytes;
+    private KeyBudget budget;
     private long timer = -1;
     private boolean due;
     private boolean listing;
@@ -69,11 +73,12 @@ public final class VanishedAgents {
         long vanishedMs;
     }
 
-    /** @param maxBytes limit of the memory; further agents are not followed */
+    /** @param maxBytes limit of the memory; above it, agents of the largest user are not followed */
     public VanishedAgents(EventLoopExecutor loop, KeyValue store, long maxBytes) {
         this.loop = loop;
         this.store = store;
         this.maxBytes = maxBytes;
+        this.budget = new KeyBudget(maxBytes);
     }
 
     public void start() {
@@ -116,7 +121,7 @@ public final class VanishedAgents {
         loop.cancel(timer);
         due = false;
         runs.clear();
-        bytes = 0;
+        budget = new KeyBudget(maxBytes);
     }
 
     /** No sweep runs during a list, which may end a page between the two keys of an agent. */
@@ -150,18 +155,18 @@ public final class VanishedAgents {
         Run run = runs.get(key);
         if (run == null) {
             // A record that is followed without its lease would count as vanished.
-            if (change.deleted() || isLease || bytes > maxBytes) {
+            if (change.deleted() || isLease) {
                 return;
             }
             run = new Run();
             runs.put(key, run);
-            bytes += RUN_BYTES + Footprint.of(key);
+            budget.put(key, RUN_BYTES + Footprint.of(key)).forEach(runs::remove);
         }
         if (isLease) {
             run.alive = !change.deleted();
         } else if (change.deleted()) {
             runs.remove(key);
-            bytes -= RUN_BYTES + Footprint.of(key);
+            budget.remove(key);
         } else {
             AgentRecord agent = AgentRecord.decode(pair.value());
             Instant since = agent == null ? null : agent.vanished();
@@ -199,7 +204,7 @@ public final class VanishedAgents {
             }
         });
         long oldestMs = loop.currentTimeMillis() - AgentRecord.VANISHED_FOR.toMillis();
-        Set<String> listed = new HashSet<>();
+        Map<String, Set<String>> byUser = new HashMap<>();
         Deque<Supplier<Future<?>>> writes = new ArrayDeque<>();
         // The last run of an agent comes first.
         runs.descendingMap().forEach((key, run) -> {
@@ -207,6 +212,7 @@ public final class VanishedAgents {
                 return;
             }
             String agent = AgentRecord.agentOf(key);
+            Set<String> listed = byUser.computeIfAbsent(KeyBudget.ownerOf(key), user -> new HashSet<>());
             long revision = run.revision;
             boolean ended = run.vanishedMs != 0 && run.vanishedMs < oldestMs;
             if (ended || running.contains(agent) || listed.size() >= MAX_VANISHED || !listed.add(agent)) {
@@ -216,8 +222,8 @@ public final class VanishedAgents {
             }
         });
         alive = running.size();
-        vanished = listed.size();
-        timer = loop.after(SWEEP_MS, this::sweep);
+        vanished = byUser.values().stream().mapToInt(Set::size).sum();
+        timer = loop.after(SWEEP_MS, budget.hasSpaceAgain() ? mirror::start : this::sweep);
         if (!sweeping) {
             sweeping = true;
             writeNext(writes);
@@ -231,7 +237,8 @@ public final class VanishedAgents {
             return;
         }
         loop.withTimeout(CALL_TIMEOUT_MS, writes.remove().get()).onComplete(result -> {
-            if (result.failed()) {
+            // The store can refuse the keys of one user, and accept those of the others.
+            if (result.failed() && !(result.cause() instanceof KeyValueException refused && refused.isFull())) {
                 writes.clear();
             }
             writeNext(writes);

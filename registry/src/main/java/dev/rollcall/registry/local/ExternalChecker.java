@@ -5,9 +5,10 @@ import dev.rollcall.net.text.PlainText;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.InvalidServiceException;
-import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.KeyBudget;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Compare;
@@ -16,9 +17,12 @@ import dev.rollcall.registry.port.KeyValue.Pair;
 import io.vertx.core.Future;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,17 +37,22 @@ import org.slf4j.LoggerFactory;
 public final class ExternalChecker {
     private static final Logger LOG = LoggerFactory.getLogger(ExternalChecker.class);
 
+    private static final long REVIEW_MS = 2_000;
+
+    /** Half of the smallest limit of any agent. Below it, registrations need not know the limit. */
+    private static final long PUBLISH_BYTES = 2 << 20;
+
+    /** Limit of the unchecked definitions that are counted, and of the records that wait for their mark. */
+    private static final int MAX_UNCHECKED = 2 * ExternalService.MAX;
+
+    private static final int MAX_KEY_LENGTH = ExternalService.PREFIX.length() + 2 * DnsLabel.MAX_LENGTH + 1;
+
     private final Registration.Shared agent;
     private final EventLoopExecutor loop;
     private final ExternalServices services;
 
-    /** By key of the definition. */
-    private final Map<String, Checked> checked = new HashMap<>();
-
-    private @Nullable KeyMirror<Change> mirror;
-    private long usedBytes;
-    private volatile int leftOut;
-    private final Set<String> leftOutKeys = new HashSet<>();
+    private final long maxBytes;
+    private volatile @Nullable Term term;
 
     private static final class Checked {
         final HostAddresses addresses = new HostAddresses();
@@ -81,21 +90,21 @@ public final class ExternalChecker {
 
     /** @param local provides the probes and the user of this agent */
     public ExternalChecker(LocalServices local, ExternalServices services) {
+        this(local, services, 2 * Footprint.maxRegistrationBytes());
+    }
+
+    ExternalChecker(LocalServices local, ExternalServices services, long maxBytes) {
         this.agent = local.shared();
         this.loop = agent.loop();
         this.services = services;
+        this.maxBytes = maxBytes;
     }
 
     /** @param elected condition that is true while this agent is elected */
     public void start(Compare elected) {
         loop.run(() -> {
             close();
-            mirror = KeyMirror.ofRange(
-                    loop,
-                    StoreSource.ofPrefix(agent.store(), ExternalService.PREFIX),
-                    (revision, changes) -> changes.forEach(change -> apply(elected, change)),
-                    () -> new Listed(elected));
-            mirror.start();
+            term = new Term(elected);
         });
     }
 
@@ -106,126 +115,224 @@ public final class ExternalChecker {
 
     /** Returns the number of definitions that are not checked, because they are invalid or exceed a limit. */
     public int leftOut() {
-        return leftOut;
+        Term current = term;
+        return current == null ? 0 : current.leftOut.size();
     }
 
     private void close() {
-        if (mirror != null) {
-            mirror.close();
+        Term ended = term;
+        term = null;
+        if (ended != null) {
+            ended.mirror.close();
+            List.copyOf(ended.checked.keySet()).forEach(ended::drop);
         }
-        List.copyOf(checked.keySet()).forEach(this::drop);
-        leftOutKeys.clear();
-        leftOut = 0;
     }
 
-    private final class Listed implements KeyMirror.Load<Change> {
-        private final Compare elected;
-        private final Set<String> gone = new HashSet<>(checked.keySet());
+    /** The checks from one election until its end. All keys are those of definitions. */
+    private final class Term implements Registration.Owner {
+        final Compare elected;
+        final KeyMirror<Change> mirror;
+        final Map<String, Checked> checked = new HashMap<>();
+        final KeyBudget budget = new KeyBudget(maxBytes, ExternalService.MAX);
+        final Set<String> leftOut = ConcurrentHashMap.newKeySet();
 
-        Listed(Compare elected) {
+        /** The instances whose records have to be deleted or marked. */
+        final Set<String> abandoned = new LinkedHashSet<>();
+
+        Future<?> abandoning = Future.succeededFuture();
+
+        /** Of the definitions; 0 during a list. */
+        long revision;
+
+        /** Whether the store has the limit; null if that is unknown. */
+        @Nullable
+        Boolean published;
+
+        Term(Compare elected) {
             this.elected = elected;
-            leftOutKeys.clear();
+            this.mirror = KeyMirror.ofRange(
+                    loop,
+                    StoreSource.ofPrefix(agent.store(), ExternalService.PREFIX),
+                    (at, changes) -> {
+                        changes.forEach(this::apply);
+                        reached(at);
+                    },
+                    Listed::new);
+            mirror.start();
+            loop.after(REVIEW_MS, this::review);
         }
 
-        @Override
-        public void add(List<Change> page) {
-            for (Change change : page) {
-                gone.remove(change.pair().key());
-                apply(elected, change);
+        private final class Listed implements KeyMirror.Load<Change> {
+            private final Set<String> gone = new HashSet<>(checked.keySet());
+
+            Listed() {
+                gone.addAll(leftOut);
+                budget.forgetEvictions();
+                revision = 0;
+            }
+
+            @Override
+            public void add(List<Change> page) {
+                for (Change change : page) {
+                    gone.remove(change.pair().key());
+                    apply(change);
+                }
+            }
+
+            @Override
+            public void complete(long at) {
+                gone.forEach(Term.this::deleted);
+                // A deregistration has two steps, and its agent may have ended between them.
+                services.listed()
+                        .map(instance -> ExternalService.key(instance.service(), instance.id()))
+                        .filter(key -> !checked.containsKey(key))
+                        .forEach(Term.this::abandon);
+                reached(at);
             }
         }
 
-        @Override
-        public void complete(long revision) {
-            gone.forEach(ExternalChecker.this::deleted);
-            // A deregistration has two steps, and its agent may have ended between them.
-            services.listed()
-                    .filter(instance -> !checked.containsKey(ExternalService.key(instance.service(), instance.id())))
-                    .limit(ExternalService.MAX)
-                    .forEach(instance -> removeRecord(instance.service(), instance.id()));
-            leftOut = leftOutKeys.size();
+        private void reached(long at) {
+            revision = at;
+            publishLimit();
+            abandonNext();
         }
-    }
 
-    private void apply(Compare elected, Change change) {
-        String key = change.pair().key();
-        leftOutKeys.remove(key);
-        try {
-            if (change.deleted()) {
-                deleted(key);
-            } else {
-                define(elected, change.pair(), ExternalService.decode(change.pair()));
+        /** Repeats what has failed, and offers free space to the definitions that are left out. */
+        private void review() {
+            if (term != this) {
+                return;
             }
-        } catch (InvalidServiceException invalid) {
+            loop.after(REVIEW_MS, this::review);
+            if (budget.hasSpaceAgain()) {
+                mirror.relist();
+            } else if (revision != 0) {
+                reached(revision);
+            }
+        }
+
+        private void publishLimit() {
+            boolean needed = budget.bytes() > PUBLISH_BYTES;
+            if (published == null || published != needed) {
+                published = needed;
+                String key = ExternalServices.LIMIT_KEY;
+                write(
+                                List.of(),
+                                List.of(
+                                        needed
+                                                ? new KeyValue.Put(key, Long.toString(maxBytes), 0)
+                                                : new KeyValue.Delete(key)))
+                        .onFailure(cause -> loop.run(() -> published = null));
+            }
+        }
+
+        private void apply(Change change) {
+            String key = change.pair().key();
+            if (key.length() > MAX_KEY_LENGTH) {
+                return;
+            }
+            try {
+                if (change.deleted()) {
+                    deleted(key);
+                } else {
+                    define(change.pair(), ExternalService.decode(change.pair()));
+                }
+            } catch (InvalidServiceException invalid) {
+                leaveOut(key, String.valueOf(invalid.getMessage()));
+            }
+        }
+
+        private void define(Pair pair, ExternalService service) {
+            String key = pair.key();
+            Checked earlier = checked.get(key);
+            if (earlier != null && !earlier.node.equals(service.node())) {
+                drop(key);
+            }
+            List<String> evicted = budget.put(key, service.heapBytes());
+            for (String other : evicted) {
+                leaveOut(
+                        other,
+                        "the external services exceed the limits of this agent: deregister some, or give the voters more memory");
+            }
+            if (evicted.contains(key)) {
+                return;
+            }
+            leftOut.remove(key);
+            abandoned.remove(key);
+            Checked known = checked.computeIfAbsent(key, absent -> new Checked(agent, this, elected, pair, service));
+            known.unchanged = new Compare(key, pair.modRevision());
+            known.addresses.setHost(service.nodeAddress());
+            known.registration.defineExternal(service);
+        }
+
+        private void leaveOut(String key, String reason) {
+            abandon(key);
+            if (leftOut.size() < MAX_UNCHECKED && leftOut.add(key)) {
+                LOG.warn("{} is not checked: {}", PlainText.escape(key), reason);
+            }
+        }
+
+        private void drop(String key) {
+            budget.remove(key);
+            Checked known = checked.remove(key);
+            if (known != null) {
+                var unused = known.registration.stop();
+            }
+        }
+
+        /** The request has usually removed the record, but a client of the store may delete a definition alone. */
+        private void deleted(String key) {
+            Checked known = checked.get(key);
+            if (known != null) {
+                var unused = known.registration.deregister();
+            }
+            leftOut.remove(key);
+            abandon(key);
+        }
+
+        /** Definitions that were never checked cannot fill the queue. */
+        private void abandon(String key) {
+            if (abandoned.size() < MAX_UNCHECKED + (checked.containsKey(key) ? ExternalService.MAX : 0)) {
+                abandoned.add(key);
+            }
             drop(key);
-            if (leftOutKeys.size() < ExternalService.MAX && leftOutKeys.add(key)) {
-                LOG.warn("{} is not checked: {}", PlainText.escape(key), invalid.getMessage());
+        }
+
+        /** Changes one record at a time. One that fails goes to the end, and the next review continues. */
+        private void abandonNext() {
+            if (term != this || revision == 0 || abandoned.isEmpty() || !abandoning.isComplete()) {
+                return;
             }
+            String key = abandoned.iterator().next();
+            abandoned.remove(key);
+            String[] name = key.substring(ExternalService.PREFIX.length()).split("/", 2);
+            abandoning = name.length < 2
+                    ? Future.succeededFuture()
+                    : services.abandon(name[0], name[1], revision, this::write);
+            abandoning.onComplete(result -> loop.run(() -> {
+                if (result.succeeded() || result.cause() instanceof InvalidServiceException) {
+                    abandonNext();
+                } else if (!checked.containsKey(key)) {
+                    LOG.debug("{}: cannot change its record yet", PlainText.escape(key), result.cause());
+                    abandoned.add(key);
+                }
+            }));
         }
-        leftOut = leftOutKeys.size();
-    }
 
-    private void define(Compare elected, Pair pair, ExternalService service) {
-        ServiceDefinition definition = service.definition();
-        Checked known = checked.get(pair.key());
-        if (known != null && !known.node.equals(service.node())) {
-            drop(pair.key());
-            known = null;
+        private Future<KeyValue.TxnResult> write(List<Compare> conditions, List<Op> operations) {
+            return agent.store()
+                    .txn(Stream.concat(conditions.stream(), Stream.of(elected)).toList(), operations, List.of());
         }
-        long bytes = usedBytes + definition.heapBytes() - (known == null ? 0 : known.registration.heapBytes());
-        if (bytes > 2 * Footprint.maxRegistrationBytes() || (known == null && checked.size() >= ExternalService.MAX)) {
-            throw new InvalidServiceException(
-                    "the external services exceed the limits of this agent: deregister some, or give the voters more memory");
-        }
-        usedBytes = bytes;
-        if (known == null) {
-            known = new Checked(agent, new Owner(), elected, pair, service);
-            checked.put(pair.key(), known);
-        }
-        known.unchanged = new Compare(pair.key(), pair.modRevision());
-        known.addresses.setHost(service.nodeAddress());
-        known.registration.defineExternal(service);
-    }
 
-    private void drop(String key) {
-        Checked known = checked.remove(key);
-        if (known != null) {
-            usedBytes -= known.registration.heapBytes();
-            var unused = known.registration.stop();
-        }
-    }
-
-    /** The request has usually removed the record, but a client of the store may delete a definition alone. */
-    private void deleted(String key) {
-        Checked known = checked.get(key);
-        if (known != null) {
-            Registration registration = known.registration;
-            var unused = registration.deregister();
-            drop(key);
-            removeRecord(registration.service(), registration.id());
-        }
-    }
-
-    private void removeRecord(String service, String id) {
-        warnOnFailure(service + "/" + id, services.removeRecord(service, id, this::write));
-    }
-
-    private Future<KeyValue.TxnResult> write(List<Compare> conditions, List<Op> operations) {
-        return agent.store().txn(conditions, operations, List.of());
-    }
-
-    private static void warnOnFailure(String instance, Future<Void> removal) {
-        removal.onFailure(cause -> LOG.warn(
-                "{} is not deregistered: {}; run 'rollcall deregister {}'", instance, cause.getMessage(), instance));
-    }
-
-    private final class Owner implements Registration.Owner {
         @Override
         public void criticalTooLong(Registration registration) {
-            LOG.warn("{}: deregistered, because it has been critical for too long", registration.name());
-            warnOnFailure(
-                    registration.name(),
-                    services.deregister(registration.service(), registration.id(), "", ExternalChecker.this::write));
+            String name = registration.name();
+            LOG.warn("{}: deregistered, because it has been critical for too long", name);
+            services.deregister(registration.service(), registration.id(), "", this::write)
+                    .onFailure(cause -> LOG.warn(
+                            "{} is not deregistered: {}; run 'rollcall deregister {}'",
+                            name,
+                            cause.getMessage(),
+                            name));
         }
 
         /** The record has all of the state. */

@@ -10,8 +10,10 @@ import dev.rollcall.registry.port.KeyValue.Get;
 import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Put;
 import io.vertx.core.Future;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.apiguardian.api.API;
@@ -110,16 +112,24 @@ public final class ExternalNodes {
             return services.list(one ->
                             one.node().equalsIgnoreCase(name) && !one.equals(one.on(node.address(), node.state())))
                     .compose(outdated -> {
-                        Future<?> all = Future.succeededFuture();
+                        // Any user can put a service on the node. One that cannot be changed must not hold back the
+                        // others.
+                        List<Future<?>> changes = new ArrayList<>();
+                        Future<?> last = Future.succeededFuture();
                         for (ExternalServices.Entry entry : outdated) {
-                            all = all.compose(previous -> services.change(
-                                    entry,
-                                    earlier -> earlier.on(node.address(), node.state()),
-                                    writers.apply(entry.service())));
+                            last = last.transform(previous -> previous.cause() instanceof TimeoutException
+                                    ? Future.failedFuture(previous.cause())
+                                    : services.change(
+                                            entry,
+                                            earlier -> earlier.on(node.address(), node.state()),
+                                            writers.apply(entry.service())));
+                            changes.add(last);
                         }
                         return outdated.isEmpty()
                                 ? Future.succeededFuture()
-                                : all.compose(done -> copyToServices(name, writers, stored.revision(), attempts - 1));
+                                : Future.join(changes)
+                                        .compose(
+                                                done -> copyToServices(name, writers, stored.revision(), attempts - 1));
                     });
         });
     }

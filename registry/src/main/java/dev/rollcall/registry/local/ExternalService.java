@@ -8,6 +8,7 @@ import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.CheckTls;
+import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
@@ -119,6 +120,11 @@ public record ExternalService(
         return String.valueOf(definition.id());
     }
 
+    /** Returns its memory at the agent that checks it, which has the state of the node as objects, as a text and in the record. */
+    long heapBytes() {
+        return definition.heapBytes() + 4 * Footprint.of(nodeState.encode());
+    }
+
     static String key(String service, String id) {
         return PREFIX + service + "/" + id;
     }
@@ -177,7 +183,10 @@ public record ExternalService(
             Status status = check.initialStatus();
             if (!check.action().equals(FIXED_STATUS)) {
                 status = known.map(CheckSummary::status)
-                        .orElse(stored != null && stored.isEndpoint() ? Status.PASSING : status);
+                        .orElse(
+                                stored != null && stored.isEndpoint() && status == Status.STARTING
+                                        ? Status.PASSING
+                                        : status);
             }
             String output = check.action().equals(FIXED_STATUS)
                     ? new CheckResult(CheckResult.Outcome.PASS, check.notes()).summary()

@@ -2,12 +2,14 @@ package dev.rollcall.registry.local;
 
 import dev.rollcall.registry.local.RequestFailedException.Kind;
 import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.KeyBudget;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue;
@@ -17,11 +19,14 @@ import dev.rollcall.registry.port.KeyValue.Get;
 import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Put;
+import dev.rollcall.registry.port.KeyValueException;
 import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -36,9 +41,17 @@ import org.jspecify.annotations.Nullable;
  */
 @API(status = API.Status.INTERNAL)
 public final class ExternalServices {
+    /** Has the limit in bytes of the agent that checks, while the definitions are large enough for it to matter. */
+    static final String LIMIT_KEY = "rollcall/external-limit";
+
+    /** The reason in the record of an instance that no agent checks. */
+    static final String UNCHECKED = "not checked: its definition is invalid or exceeds the limits of external services";
+
     private static final long CALL_TIMEOUT_MS = 5_000;
     private static final long TABLE_TIMEOUT_MS = 2_000;
     private static final int ATTEMPTS = 10;
+    private static final KeyValue.Range FIRST_KEY =
+            new KeyValue.Range(ExternalService.PREFIX, ExternalService.PREFIX + Character.MAX_VALUE, 1, true, 0, false);
 
     private final EventLoopExecutor loop;
     private final KeyValue store;
@@ -77,7 +90,7 @@ public final class ExternalServices {
         }
     }
 
-    /** Returns the valid definitions that match, up to {@link ExternalService#MAX}. */
+    /** Returns the valid definitions that match, up to twice {@link ExternalService#MAX}, because some may be unchecked. */
     public Future<List<Entry>> list(Predicate<ExternalService> wanted) {
         return list("", wanted);
     }
@@ -88,30 +101,36 @@ public final class ExternalServices {
     }
 
     private Future<List<Entry>> list(String keySuffix, Predicate<ExternalService> wanted) {
-        List<Entry> found = new ArrayList<>();
+        Map<String, Entry> found = new TreeMap<>();
+        KeyBudget budget = new KeyBudget(Long.MAX_VALUE, 2 * ExternalService.MAX);
         return scan(keySuffix, one -> {
-                    if (found.size() < ExternalService.MAX && wanted.test(one)) {
+                    if (wanted.test(one)) {
                         ServiceDefinition definition = one.definition();
-                        found.add(new Entry(
-                                one.service(),
-                                one.id(),
-                                String.valueOf(definition.address()),
-                                definition.port(),
-                                one.node()));
+                        String key = ExternalService.key(one.service(), one.id());
+                        found.put(
+                                key,
+                                new Entry(
+                                        one.service(),
+                                        one.id(),
+                                        String.valueOf(definition.address()),
+                                        definition.port(),
+                                        one.node()));
+                        budget.put(key, 0).forEach(found::remove);
                     }
                 })
-                .map(found);
+                .map(scanned -> List.copyOf(found.values()));
     }
 
-    /** Returns one of the definitions of a node. */
-    public Future<Optional<ExternalService>> anyOfNode(String node) {
-        List<ExternalService> found = new ArrayList<>();
-        return scan("", one -> {
-                    if (found.isEmpty() && one.node().equals(node)) {
-                        found.add(one);
-                    }
-                })
-                .map(scanned -> found.stream().findFirst());
+    /** Whether there is any definition. */
+    public Future<Boolean> exist() {
+        return loop.call(() ->
+                loop.withTimeout(CALL_TIMEOUT_MS, store.sample(FIRST_KEY, 0)).map(sample -> sample.keys() > 0));
+    }
+
+    /** Returns a listed definition, unless it is gone. */
+    public Future<Optional<ExternalService>> find(Entry entry) {
+        return loop.call(() -> read(entry.service(), entry.id(), 1)
+                .map(stored -> Optional.ofNullable(decodeOrNull(stored.definition()))));
     }
 
     private Future<KeyValue.Scan> scan(String keySuffix, Consumer<ExternalService> valid) {
@@ -171,7 +190,8 @@ public final class ExternalServices {
         return read(service, id, attempts).compose(stored -> {
             Instance earlier = stored.instance();
             requireExternal(earlier);
-            ExternalService external = define.apply(decodeOrNull(stored.definition()));
+            ExternalService before = decodeOrNull(stored.definition());
+            ExternalService external = define.apply(before);
             String value = external.encode();
             if (earlier != null
                     && stored.definition() != null
@@ -181,7 +201,9 @@ public final class ExternalServices {
             Instance instance = external.instanceAfter(earlier);
             List<Op> writes = writesOf(instance);
             writes.add(new Put(ExternalService.key(service, id), value, 0));
-            return (stored.definition() == null ? requireRoom() : Future.<Void>succeededFuture())
+            // A change that ends the traffic is never refused.
+            boolean grows = before == null || (instance.isEndpoint() && external.heapBytes() > before.heapBytes());
+            return (grows ? requireRoom(external) : Future.<Void>succeededFuture())
                     .compose(room -> write(stored, writes, writer))
                     .compose(result -> result.succeeded()
                             ? shown(service, result.revision()).map(instance)
@@ -199,17 +221,36 @@ public final class ExternalServices {
         }
     }
 
-    private Future<Void> requireRoom() {
-        KeyValue.Range all = new KeyValue.Range(
-                ExternalService.PREFIX, ExternalService.PREFIX + Character.MAX_VALUE, 1, true, 0, false);
-        return loop.withTimeout(CALL_TIMEOUT_MS, store.sample(all, 0))
-                .compose(
-                        sample -> sample.keys() < ExternalService.MAX
+    /** Reads all definitions only if a limit is near. */
+    private Future<Void> requireRoom(ExternalService added) {
+        Future<Long> limit = loop.withTimeout(
+                        CALL_TIMEOUT_MS, store.txn(List.of(), List.of(new Get(LIMIT_KEY)), List.of()))
+                .map(read -> read.found().isEmpty()
+                        ? Long.MAX_VALUE
+                        : Math.max(0, Long.parseLong(read.found().get(0).value())))
+                .otherwise(Long.MAX_VALUE);
+        return loop.withTimeout(CALL_TIMEOUT_MS, store.sample(FIRST_KEY, 0))
+                .compose(sample ->
+                        limit.compose(maxBytes -> sample.keys() < ExternalService.MAX && maxBytes == Long.MAX_VALUE
                                 ? Future.succeededFuture()
-                                : Future.failedFuture(
-                                        new InvalidServiceException(
-                                                "there are " + ExternalService.MAX
-                                                        + " external instances already: deregister some, or register the service with an agent")));
+                                : requireShare(added, maxBytes)));
+    }
+
+    /** Fails if the checker would leave out this definition, rather than one of a larger service. */
+    private Future<Void> requireShare(ExternalService added, long maxBytes) {
+        KeyBudget budget = new KeyBudget(maxBytes, ExternalService.MAX);
+        String key = ExternalService.key(added.service(), added.id());
+        return scan("", one -> budget.put(ExternalService.key(one.service(), one.id()), one.heapBytes()))
+                .map(scanned -> {
+                    if (budget.put(key, added.heapBytes()).contains(key)) {
+                        throw new InvalidServiceException((budget.bytes() + added.heapBytes() > maxBytes
+                                        ? "the external services would exceed the " + maxBytes
+                                                + " bytes of the agent that checks them: use fewer tags and checks, give the voters more memory,"
+                                        : "there are " + ExternalService.MAX + " external instances already:")
+                                + " deregister some, or register the service with an agent");
+                    }
+                    return null;
+                });
     }
 
     private static List<Op> writesOf(Instance instance) {
@@ -249,7 +290,7 @@ public final class ExternalServices {
             }
             List<Op> writes = drain(stored.instance(), user);
             writes.add(new Delete(ExternalService.key(service, id)));
-            return write(stored, writes, writer)
+            return writeOrDelete(stored, writes, writer)
                     .compose(result -> result.succeeded()
                             ? removeRecord(service, id, writer, ATTEMPTS)
                             : deregister(service, id, user, writer, attempts - 1));
@@ -281,9 +322,53 @@ public final class ExternalServices {
                 .filter(instance -> instance.details().external());
     }
 
-    /** Deletes an external instance that has no definition. */
-    Future<Void> removeRecord(String service, String id, StoreWriter writer) {
-        return loop.call(() -> removeRecord(service, id, writer, ATTEMPTS));
+    /**
+     * Handles an instance that the checker does not hold: deletes it if it has no definition, and otherwise marks it as unchecked.
+     *
+     * @param seenRevision a definition after it is left alone, because the checker has yet to receive it
+     */
+    Future<Void> abandon(String service, String id, long seenRevision, StoreWriter writer) {
+        return loop.call(() -> read(service, id, 1).compose(stored -> {
+            if (stored.definition() == null) {
+                return removeRecord(service, id, writer, ATTEMPTS);
+            }
+            Instance instance = stored.instance();
+            if (stored.definition().modRevision() > seenRevision
+                    || instance == null
+                    || !instance.details().external()
+                    || instance.equals(unchecked(instance))) {
+                return Future.succeededFuture();
+            }
+            return write(stored, writesOf(unchecked(instance)), writer)
+                    .compose(result -> result.succeeded()
+                            ? Future.succeededFuture()
+                            : Future.failedFuture("the instance has changed"));
+        }));
+    }
+
+    /** Probes that have passed become warnings. The traffic stays, because nothing shows that the instance is dead. */
+    private static Instance unchecked(Instance instance) {
+        InstanceDetails details = instance.details();
+        List<CheckSummary> checks = details.checks().stream()
+                .map(check -> check.status() == Status.PASSING
+                                && !check.type()
+                                        .equals(ExternalService.FIXED_STATUS
+                                                .type()
+                                                .text())
+                        ? new CheckSummary(check.id(), check.name(), check.type(), Status.WARNING, "")
+                        : check)
+                .toList();
+        boolean doubted = instance.status() == Status.PASSING && !checks.equals(details.checks());
+        return instance.withStatus(doubted ? Status.WARNING : instance.status())
+                .withDetails(new InstanceDetails(
+                        UNCHECKED,
+                        checks,
+                        details.consul(),
+                        details.agentAddress(),
+                        details.users(),
+                        details.override(),
+                        true,
+                        details.node()));
     }
 
     private Future<Void> removeRecord(String service, String id, StoreWriter writer, int attempts) {
@@ -297,7 +382,7 @@ public final class ExternalServices {
             boolean drained = instance.status() == Status.DRAINING;
             List<Op> writes =
                     drained ? List.of(new Delete(InstanceRecord.instanceKey(service, id))) : drain(instance, "");
-            return write(stored, writes, writer)
+            return writeOrDelete(stored, writes, writer)
                     .compose(result -> drained && result.succeeded()
                             ? shown(service, result.revision())
                             : removeRecord(service, id, writer, attempts - 1));
@@ -322,6 +407,19 @@ public final class ExternalServices {
 
     private Future<KeyValue.TxnResult> write(Stored stored, List<Op> writes, StoreWriter writer) {
         return loop.withTimeout(CALL_TIMEOUT_MS, writer.write(stored.unchanged(), writes));
+    }
+
+    /** A full store accepts only deletions, so an instance leaves it without its last status. */
+    private Future<KeyValue.TxnResult> writeOrDelete(Stored stored, List<Op> writes, StoreWriter writer) {
+        return write(stored, writes, writer)
+                .recover(cause -> cause instanceof KeyValueException refused && refused.isFull()
+                        ? write(
+                                stored,
+                                writes.stream()
+                                        .map(op -> op instanceof Put put ? new Delete(put.key()) : op)
+                                        .toList(),
+                                writer)
+                        : Future.failedFuture(cause));
     }
 
     private Future<Void> shown(String service, long revision) {

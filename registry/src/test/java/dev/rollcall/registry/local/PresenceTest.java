@@ -43,6 +43,7 @@ class PresenceTest {
     private List<String> list(Agent at, @Nullable String service) {
         return at
                 .get(agent -> new AgentList(cluster.store, agent.loop::currentTimeMillis, 1 << 20).read(service, false))
+                .entries()
                 .stream()
                 .map(entry -> entry.agent().id()
                         + (entry.alive() ? "" : " vanished")

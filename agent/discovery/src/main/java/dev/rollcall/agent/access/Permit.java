@@ -54,19 +54,23 @@ public final class Permit {
         return gate.require(context, rights, Rights.Action.WRITE, services);
     }
 
-    /** Returns the elements whose service the caller may write. Fails if there are some, and it may write none. */
-    public <T> Future<List<T>> requireAny(List<T> elements, Function<T, String> service) {
+    /** Returns the elements whose service the caller may write. */
+    public <T> Future<List<T>> select(List<T> elements, Function<T, String> service) {
         return rights.select(Rights.Action.WRITE, elements.stream().map(service).toList())
                 .recover(cause -> Future.failedFuture(gate.failure(context, cause)))
-                .map(allowed -> {
-                    List<T> own = elements.stream()
-                            .filter(element -> allowed.test(service.apply(element)))
-                            .toList();
-                    if (own.isEmpty() && !elements.isEmpty()) {
-                        throw gate.denial(context, rights, Rights.Action.WRITE, service.apply(elements.get(0)));
-                    }
-                    return own;
-                });
+                .map(allowed -> elements.stream()
+                        .filter(element -> allowed.test(service.apply(element)))
+                        .toList());
+    }
+
+    /** Returns the elements whose service the caller may write. Fails if there are some, and it may write none. */
+    public <T> Future<List<T>> requireAny(List<T> elements, Function<T, String> service) {
+        return select(elements, service).map(own -> {
+            if (own.isEmpty() && !elements.isEmpty()) {
+                throw gate.denial(context, rights, Rights.Action.WRITE, service.apply(elements.get(0)));
+            }
+            return own;
+        });
     }
 
     /** Whether the caller may write every service that this agent can ever register. */

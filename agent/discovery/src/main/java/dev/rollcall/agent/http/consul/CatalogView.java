@@ -128,7 +128,9 @@ record CatalogView(
                 String name = instance.agent().id();
                 Node known = nodes.get(name);
                 if (known == null
-                        || (known.agent() == Agent.NONE && !instance.details().external())) {
+                        || (known.agent() == Agent.NONE
+                                && !hosts.containsKey(name)
+                                && !instance.details().external())) {
                     nodes.put(name, Node.of(instance, datacenter, view.index()));
                 }
             }

@@ -6,6 +6,7 @@ import dev.rollcall.agent.http.consul.common.JsonBody;
 import dev.rollcall.registry.agents.AgentRecord;
 import dev.rollcall.registry.agents.ExternalNode;
 import dev.rollcall.registry.agents.NodeList;
+import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.dns.DerivedLabel;
 import dev.rollcall.registry.local.ExternalNodes;
 import dev.rollcall.registry.local.ExternalService;
@@ -18,6 +19,7 @@ import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.port.KeyValue;
 import io.vertx.core.Future;
 import io.vertx.ext.web.RoutingContext;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -84,7 +86,7 @@ final class ExternalRoutes {
         // Such a request may name an agent, which needs no record.
         boolean onlyService = body.keepNode() && body.nodeChecks().isEmpty();
         return nodes.read(name)
-                .compose(before -> known(body, before).compose(known -> {
+                .compose(before -> known(permit, body, service.name(), before).compose(known -> {
                     ExternalNode node = body.after(known);
                     return define(permit, service.name(), String.valueOf(service.id()), earlier -> {
                                 ServiceDefinition definition = service.withChecks(body.checksAfter(earlier));
@@ -110,12 +112,19 @@ final class ExternalRoutes {
                 }));
     }
 
-    /** Returns the node as it is: its record, or else what one of its services says. */
-    private Future<Optional<ExternalNode>> known(CatalogBody body, ExternalNodes.Stored stored) {
-        return stored.node().isPresent() || !body.keepNode()
-                ? Future.succeededFuture(stored.node())
-                : external.anyOfNode(body.node().name())
-                        .map(any -> any.map(one -> new ExternalNode(one.node(), one.nodeAddress(), one.nodeState())));
+    /** Returns the node as it is: its record, or else what this service or another one of the caller says. */
+    private Future<Optional<ExternalNode>> known(
+            Permit permit, CatalogBody body, String service, ExternalNodes.Stored stored) {
+        if (stored.node().isPresent() || !body.keepNode()) {
+            return Future.succeededFuture(stored.node());
+        }
+        return external.list(one -> one.node().equals(body.node().name()))
+                .compose(found -> permit.select(found, ExternalServices.Entry::service))
+                .compose(own -> own.stream()
+                        .max(Comparator.comparing(entry -> entry.service().equals(service)))
+                        .map(external::find)
+                        .orElse(Future.succeededFuture(Optional.empty())))
+                .map(any -> any.map(one -> new ExternalNode(one.node(), one.nodeAddress(), one.nodeState())));
     }
 
     private static Future<Boolean> unlessRefused(Throwable cause) {
@@ -164,18 +173,18 @@ final class ExternalRoutes {
                 permit.writer(entry.service()));
     }
 
-    /** An id is unique on its node, so it leaves the service that has had it. */
+    /** An id is unique on its node, so it leaves the service that has had it. That of another owner neither leaves nor blocks it. */
     private Future<Void> define(
             Permit permit, String service, String id, Function<@Nullable ExternalService, ExternalService> define) {
         return permit.require(List.of(service))
                 .compose(owner -> external.withId(id))
+                .compose(found -> permit.select(found, ExternalServices.Entry::service))
                 .compose(found -> {
                     List<String> replaced = found.stream()
                             .map(ExternalServices.Entry::service)
                             .filter(other -> !other.equals(service))
                             .toList();
-                    Future<Void> all = permit.require(replaced)
-                            .compose(owner -> external.register(service, id, define, permit.writer(service)))
+                    Future<Void> all = external.register(service, id, define, permit.writer(service))
                             .mapEmpty();
                     for (String other : replaced) {
                         all = all.compose(
@@ -245,35 +254,34 @@ final class ExternalRoutes {
                         : Future.succeededFuture());
     }
 
-    /** Removes an agent that has vanished from the lists. As in Consul, one that runs stays. */
+    /** Removes an agent that has vanished, or that claims the name of another host. One that runs writes its record again. */
     void forceLeave(RoutingContext context) {
         String name = context.pathParam("name");
         Permit permit = Permit.of(context);
         permit.requireAll()
                 .compose(owner -> listed.read())
                 .compose(all -> {
-                    if (!all.byName().containsKey(name)) {
+                    Nodes.Host host = all.byName().get(name);
+                    if (host == null) {
                         throw new RejectedException(404, "agent: No node found with name '" + name + "'");
                     }
-                    return listed.vanishedKeys(name);
+                    return listed.obsoleteKeys(host);
                 })
                 .compose(keys -> Future.all(keys.stream()
                         .map(key -> permit.nodeWriter()
                                 .write(
-                                        List.of(new KeyValue.Compare(key + AgentRecord.ALIVE, 0)),
-                                        List.of(new KeyValue.Delete(key))))
+                                        List.of(),
+                                        List.of(
+                                                new KeyValue.Delete(key),
+                                                new KeyValue.Delete(key + AgentRecord.ALIVE))))
                         .toList()))
                 .onComplete(done -> context.response().end(), context::fail);
     }
 
-    /** Returns the definitions that match. Fails unless the caller may write all of them. */
+    /** Returns the matching definitions of the caller, because any user can claim a node or an id. Fails if only others match. */
     private Future<List<ExternalServices.Entry>> owned(RoutingContext context, Predicate<ExternalService> wanted) {
         return external.list(wanted)
-                .compose(found -> Permit.of(context)
-                        .require(found.stream()
-                                .map(ExternalServices.Entry::service)
-                                .toList())
-                        .map(found));
+                .compose(found -> Permit.of(context).requireAny(found, ExternalServices.Entry::service));
     }
 
     private static void respond(RoutingContext context, Future<?> change) {

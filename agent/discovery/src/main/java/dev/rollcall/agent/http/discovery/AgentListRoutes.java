@@ -8,6 +8,7 @@ import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.registry.agents.AgentList;
 import dev.rollcall.registry.agents.AgentList.Entry;
+import dev.rollcall.registry.agents.AgentList.Listing;
 import dev.rollcall.registry.agents.AgentRecord;
 import dev.rollcall.registry.local.Presence;
 import dev.rollcall.registry.model.DnsLabel;
@@ -30,6 +31,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -83,7 +85,7 @@ public final class AgentListRoutes {
     private void list(RoutingContext context, @Nullable String service) {
         Context loop = context.vertx().getOrCreateContext();
         turn().onSuccess(admitted -> loop.runOnContext(task -> read(service)
-                .compose(all -> readable(context, all))
+                .compose(all -> readable(context, all.entries()).map(shown -> new Listing(shown, all.incomplete())))
                 .onComplete(ended -> endTurn())
                 .onComplete(
                         all -> send(context, all),
@@ -111,12 +113,13 @@ public final class AgentListRoutes {
         }
     }
 
-    private Future<List<Entry>> read(@Nullable String service) {
+    private Future<Listing> read(@Nullable String service) {
         Future<JsonArray> known = members.get().otherwise(new JsonArray());
         return agents.read(service, outdated.getAsBoolean())
                 .timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS)
                 .compose(stored -> self.current()
-                        .compose(own -> known.map(rows -> withMembers(stored, own, rows, service == null))));
+                        .compose(own -> known.map(rows -> new Listing(
+                                withMembers(stored.entries(), own, rows, service == null), stored.incomplete()))));
     }
 
     /**
@@ -129,14 +132,16 @@ public final class AgentListRoutes {
         rows.forEach(row -> byName.put(((JsonObject) row).getString("name"), (JsonObject) row));
         List<Entry> all = new ArrayList<>(stored);
         if (complete) {
-            if (all.stream()
-                    .noneMatch(entry -> entry.alive() && entry.agent().id().equals(own.id()))) {
-                all.removeIf(entry -> entry.agent().id().equals(own.id()));
-                all.add(new Entry(own, true));
+            Predicate<Entry> isOwn = entry ->
+                    entry.agent().id().equals(own.id()) && (own.role().equals("client") || mayBeMember(entry, stored));
+            if (all.stream().noneMatch(isOwn.and(Entry::alive))) {
+                all.removeIf(isOwn);
+                all.add(new Entry(own, true, ""));
             }
             byName.forEach((name, row) -> {
                 if (!name.isEmpty()
-                        && all.stream().noneMatch(entry -> entry.agent().id().equals(name))) {
+                        && all.stream()
+                                .noneMatch(entry -> entry.agent().id().equals(name) && mayBeMember(entry, stored))) {
                     all.add(ofMember(name, row));
                 }
             });
@@ -145,10 +150,23 @@ public final class AgentListRoutes {
         all.replaceAll(entry -> {
             AgentRecord agent = entry.agent();
             JsonObject member = byName.get(agent.id());
-            String role = member != null ? member.getString("role") : rows.isEmpty() ? agent.role() : "client";
-            return new Entry(agent.shown(role, agent.services()), entry.alive());
+            String role = member != null && mayBeMember(entry, stored)
+                    ? member.getString("role")
+                    : rows.isEmpty() ? agent.role() : "client";
+            return entry.shown(role, agent.services());
         });
         return all;
+    }
+
+    /** A voter may have any user. Such a record counts as that of the member with its name only if there is no trusted one. */
+    private static boolean mayBeMember(Entry entry, List<Entry> stored) {
+        return entry.claimant().isEmpty()
+                || (!entry.agent().role().equals("client")
+                        && stored.stream()
+                                .noneMatch(other -> other.claimant().isEmpty()
+                                        && other.agent()
+                                                .id()
+                                                .equals(entry.agent().id())));
     }
 
     private static Entry ofMember(String name, JsonObject row) {
@@ -156,7 +174,8 @@ public final class AgentListRoutes {
         String address = urls.isEmpty() ? "" : urls.getString(0).replaceAll("^.*://\\[?|\\]?:\\d+/?$", "");
         return new Entry(
                 new AgentRecord(name, address, "", "", "", null, List.of(), 0, List.of(), false, null, NodeState.NONE),
-                row.getValue("term") != null);
+                row.getValue("term") != null,
+                "");
     }
 
     private static Future<List<Entry>> readable(RoutingContext context, List<Entry> all) {
@@ -171,22 +190,21 @@ public final class AgentListRoutes {
         return scope.filter(names, Function.identity())
                 .map(Set::copyOf)
                 .map(allowed -> all.stream()
-                        .map(entry -> new Entry(
-                                entry.agent()
-                                        .shown(
-                                                entry.agent().role(),
-                                                entry.agent().services().stream()
-                                                        .filter(allowed::contains)
-                                                        .toList()),
-                                entry.alive()))
+                        .map(entry -> entry.shown(
+                                entry.agent().role(),
+                                entry.agent().services().stream()
+                                        .filter(allowed::contains)
+                                        .toList()))
                         .toList());
     }
 
-    private void send(RoutingContext context, List<Entry> all) {
+    private void send(RoutingContext context, Listing all) {
+        JsonObject head = JsonObject.of("count", all.entries().size());
+        if (all.incomplete()) {
+            head.put("incomplete", true);
+        }
         DiscoveryRoutes.jsonHead(context);
-        if (!responses.send(
-                context,
-                new ListBody<>(JsonObject.of("count", all.size()), "agents", all, Entry::toJson).parts("", ""))) {
+        if (!responses.send(context, new ListBody<>(head, "agents", all.entries(), Entry::toJson).parts("", ""))) {
             Problem.send(context, 503, "too many lists of agents are being sent: try again");
         }
     }
