@@ -78,6 +78,9 @@ final class RemoteOperations {
         this.external = new ExternalServices(loop, reader, table);
         ExternalChecker checker = new ExternalChecker(registry.services(), external);
         VanishedAgents agents = new VanishedAgents(loop, stores.own(), maxBytes);
+        history.preferMembers(role::holdsStore, this::membersAreAgents);
+        // A full store can cost external instances their records, which only an elected agent writes again.
+        history.electAlsoIf(external::exist);
         history.whileRecorder(checker::start, checker::stop);
         history.whileRecorder(elected -> agents.start(), agents::stop);
         AgentConfig.Credentials user = config.auth().agent();

@@ -5,14 +5,18 @@ import dev.rollcall.registry.history.RecorderElection.Delay;
 import dev.rollcall.registry.history.RecordingSession.Limits;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValueException;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.TableSnapshot;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.apiguardian.api.API;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The history of all instances, stored in the key-value store. Each agent can read it; one elected agent records it.
@@ -47,6 +51,8 @@ public final class History {
     private final HistoryReader reader;
     private final Promise<Void> firstInstance = Promise.promise();
     private Future<Void> ready = Future.succeededFuture();
+    private Supplier<Future<Boolean>> otherWork = () -> Future.succeededFuture(false);
+    private @Nullable Future<Boolean> hasOtherWork;
     private boolean closed;
 
     /**
@@ -120,7 +126,7 @@ public final class History {
             return;
         }
         long revision = emptyRevision.getAsLong();
-        if (revision == 0) {
+        if (revision == 0 || hasOtherWork()) {
             election.start();
             firstInstance.tryComplete();
         } else {
@@ -129,6 +135,16 @@ public final class History {
             }
             loop.after(revision == UNKNOWN ? RETRY_MS : FIRST_INSTANCE_MS, this::awaitInstances);
         }
+    }
+
+    /** One response is enough, because later work begins with an instance. */
+    private boolean hasOtherWork() {
+        if (hasOtherWork == null
+                || (hasOtherWork.failed()
+                        && !(hasOtherWork.cause() instanceof KeyValueException refused && refused.isDenied()))) {
+            hasOtherWork = otherWork.get();
+        }
+        return Boolean.TRUE.equals(hasOtherWork.result());
     }
 
     /** Writes the last changes and lets another agent take over. The future never fails. */
@@ -143,6 +159,22 @@ public final class History {
     @API(status = API.Status.INTERNAL)
     public void whileRecorder(Consumer<KeyValue.Compare> start, Runnable stop) {
         election.addDuty(start, stop);
+    }
+
+    /** Holds the election without instances too, if the recorder has other work. Must precede {@link #start}. */
+    @API(status = API.Status.INTERNAL)
+    public void electAlsoIf(Supplier<Future<Boolean>> hasWork) {
+        otherWork = hasWork;
+    }
+
+    /**
+     * Leaves the election to the members while this agent is none. Must precede {@link #start}.
+     *
+     * @param membersAreAgents false on etcd
+     */
+    @API(status = API.Status.INTERNAL)
+    public void preferMembers(BooleanSupplier member, Supplier<Future<Boolean>> membersAreAgents) {
+        election.preferMembers(member, membersAreAgents);
     }
 
     /** Completes when there have been instances, from which on agents write keys of their own. */

@@ -14,7 +14,9 @@ import dev.rollcall.registry.port.KeyValueException;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,6 +40,11 @@ final class RecorderElection {
 
     private static final long DENIED_MS = 60_000;
 
+    /** Time that the members get before another agent stands, and for which that one then stays elected at first. */
+    private static final long MEMBERS_FIRST_MS = 5_000;
+
+    private static final long MAX_TERM_MS = 300_000;
+
     private final EventLoopExecutor loop;
     private final KeyValue store;
     private final String agent;
@@ -46,7 +53,16 @@ final class RecorderElection {
     private final RenewedLease lease;
     private final Backoff backoff;
     private final KeyMirror<Change> mirror;
+    private final Recorder recorder;
+    private BooleanSupplier member = () -> false;
+    private Supplier<Future<Boolean>> membersAreAgents = () -> Future.succeededFuture(false);
     private long candidacyTimer = -1;
+    private long termTimer = -1;
+    private long termMs = MEMBERS_FIRST_MS;
+
+    /** Whether the duties run without an election, see {@link #standIn}. */
+    private boolean standingIn;
+
     private volatile boolean elected;
     private boolean mayWrite = true;
     private boolean closed;
@@ -65,7 +81,7 @@ final class RecorderElection {
         this.store = store;
         this.agent = agent;
         this.delay = delay;
-        addDuty(recorder::start, recorder::stop);
+        this.recorder = recorder;
         this.lease = new RenewedLease(loop, store, this::restart);
         this.mirror = KeyMirror.ofKeys(
                 loop,
@@ -77,9 +93,14 @@ final class RecorderElection {
 
     private record Duty(Consumer<Compare> start, Runnable stop) {}
 
-    /** @param start gets a condition that is true while this agent is elected */
+    /** @param start gets a condition that is true while this agent is elected; may run again without {@code stop} */
     void addDuty(Consumer<Compare> start, Runnable stop) {
         duties.add(new Duty(start, stop));
+    }
+
+    void preferMembers(BooleanSupplier isMember, Supplier<Future<Boolean>> areAgents) {
+        member = isMember;
+        membersAreAgents = areAgents;
     }
 
     boolean isElected() {
@@ -108,8 +129,11 @@ final class RecorderElection {
     }
 
     private Future<Void> resign() {
-        if (elected) {
+        loop.cancel(termTimer);
+        if (elected || standingIn) {
             elected = false;
+            standingIn = false;
+            recorder.stop();
             duties.forEach(duty -> duty.stop().run());
         }
         return lease.revoke();
@@ -118,6 +142,9 @@ final class RecorderElection {
     private void startLater(Throwable cause) {
         LOG.debug("history: cannot become the recorder: {}", cause.toString());
         boolean denied = cause instanceof KeyValueException refused && refused.isDenied();
+        if (cause instanceof KeyValueException refused && refused.isFull() && member.getAsBoolean()) {
+            standIn();
+        }
         // Each attempt costs the store a lease, and thousands of agents may lack the permission.
         mayWrite = !denied;
         loop.after(denied ? DENIED_MS : backoff.nextDelayMs(), () -> {
@@ -126,16 +153,62 @@ final class RecorderElection {
         });
     }
 
+    /** A full store elects no agent, but dead external instances have to be deleted. So each member does the duties meanwhile. */
+    private void standIn() {
+        if (!standingIn && !elected) {
+            standingIn = true;
+            duties.forEach(duty -> duty.start().accept(new Compare(KEY, 0)));
+        }
+    }
+
     /** Handles the current value of the key, null if it does not exist. */
     private void update(@Nullable Pair pair) {
         boolean own = pair != null && lease.isHeld() && pair.lease() == lease.id();
-        if (elected && !own) {
+        if (!own && (elected || (standingIn && pair != null))) {
             resign();
         }
         loop.cancel(candidacyTimer);
+        candidacyTimer = -1;
         if (pair == null) {
-            candidacyTimer = loop.after(delay.next(loop.random(), store.spreadMs()), this::tryToWrite);
+            candidacyTimer = loop.after(delay.next(loop.random(), store.spreadMs()), this::stand);
         }
+    }
+
+    /** Whether this agent has no store while others have one. Those run all the time, and have to reach the external services. */
+    private Future<Boolean> shouldYield() {
+        return member.getAsBoolean()
+                ? Future.succeededFuture(false)
+                : loop.withTimeout(CALL_TIMEOUT_MS, membersAreAgents.get());
+    }
+
+    private void stand() {
+        long candidacy = candidacyTimer;
+        shouldYield().otherwise(true).onSuccess(yields -> {
+            if (candidacy == candidacyTimer) {
+                candidacyTimer = loop.after(yields ? MEMBERS_FIRST_MS : 0, this::tryToWrite);
+            }
+        });
+    }
+
+    /** The terms of an agent without a store get longer, because the members may lack the permission to take over. */
+    private void reviewTerm() {
+        if (member.getAsBoolean()) {
+            termMs = MEMBERS_FIRST_MS;
+            termTimer = loop.after(termMs, this::reviewTerm);
+            return;
+        }
+        long term = termTimer;
+        shouldYield().onComplete(yields -> {
+            if (!elected || term != termTimer) {
+                return;
+            }
+            if (yields.failed()) {
+                termTimer = loop.after(termMs, this::reviewTerm);
+            } else if (yields.result()) {
+                termMs = Math.min(4 * termMs, MAX_TERM_MS);
+                restart();
+            }
+        });
     }
 
     private void tryToWrite() {
@@ -158,8 +231,11 @@ final class RecorderElection {
                     }
                     backoff.reset();
                     elected = true;
+                    standingIn = false;
+                    termTimer = loop.after(termMs, this::reviewTerm);
                     LOG.debug("history: this agent records the changes of instances");
                     Compare held = new Compare(KEY, result.result().revision());
+                    recorder.start(held);
                     duties.forEach(duty -> duty.start().accept(held));
                 });
     }

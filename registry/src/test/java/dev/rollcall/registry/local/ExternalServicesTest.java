@@ -8,15 +8,18 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.registry.agents.ExternalNode;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.history.History;
 import dev.rollcall.registry.local.ManualCluster.Agent;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue;
@@ -25,6 +28,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -208,5 +214,156 @@ class ExternalServicesTest {
                     .getMessage();
             assertFalse(String.valueOf(message).contains("SECRET"), message);
         }
+    }
+
+    private static ExternalService tagged(String service, String id, int tags) {
+        ServiceDefinition.Builder definition = ServiceDefinition.named(service)
+                .id(id)
+                .address("10.0.0.8")
+                .port(80)
+                .check(CheckDefinition.tcp("10.0.0.8:80"));
+        IntStream.range(0, tags).forEach(tag -> definition.tag("t" + tag));
+        return new ExternalService(definition.build(), "rds", "", "");
+    }
+
+    private ExternalChecker check(Agent agent, long maxBytes) {
+        ExternalChecker checker = new ExternalChecker(agent.services, agent.external, maxBytes);
+        checker.start(new KeyValue.Compare(ELECTION, 0));
+        cluster.advance(ofSeconds(5));
+        return checker;
+    }
+
+    private void probesFind(Outcome outcome) {
+        cluster.probeResult = new CheckResult(outcome, "output");
+        cluster.advance(ofSeconds(15));
+    }
+
+    @Test
+    void definitionBeyondTheLimitOfTheCheckerIsRefusedForTheLargestServiceOnly() throws IOException {
+        Agent agent = cluster.start("checker");
+        ExternalChecker checker = check(agent, 4 << 20);
+        for (int i = 0; i < 14; i++) {
+            Await.value(register(agent, tagged("big", "b" + i, 1_000)));
+        }
+        assertInstanceOf(
+                InvalidServiceException.class,
+                register(agent, tagged("big", "more", 1_000)).cause());
+        assertEquals(0, checker.leftOut());
+
+        Await.value(register(agent, tagged("db", "d1", 1_000)));
+        probesFind(Outcome.PASS);
+        assertEquals(Status.PASSING, status());
+        assertEquals(1, checker.leftOut());
+    }
+
+    @Test
+    void uncheckedInstanceSaysSoAndIsCheckedWhenThereIsSpace() throws IOException {
+        Agent agent = cluster.start("checker");
+        register(agent, tagged("db", "d0", 1_000));
+        register(agent, tagged("db", "d1", 1_000));
+        check(agent, 1 << 20).stop();
+        ExternalChecker smaller = check(agent, 400_000);
+        assertEquals(Status.WARNING, status());
+        assertEquals(
+                ExternalServices.UNCHECKED, cluster.stored("db", "d1").details().reason());
+
+        agent.get(any -> any.external.deregister("db", "d0", "", cluster.writer));
+        probesFind(Outcome.PASS);
+        assertEquals(Status.PASSING, status());
+        assertEquals("", cluster.stored("db", "d1").details().reason());
+        assertEquals(0, smaller.leftOut());
+    }
+
+    @Test
+    void recordOfAnInvalidDefinitionSaysSoAndLeavesWithIt() throws IOException {
+        register(elect("checker"), tagged("db", "d1", 0));
+        probesFind(Outcome.PASS);
+        cluster.store.put("rollcall/external/db/d1", "{");
+        cluster.advance(ofSeconds(1));
+        assertEquals(Status.WARNING, status());
+
+        cluster.store.delete("rollcall/external/db/d1");
+        cluster.advance(ofSeconds(1));
+        assertEquals(List.of(), cluster.store.keys("rollcall/"));
+    }
+
+    @Test
+    void userWithAPrefixCannotTakeAllInstances() throws IOException {
+        Agent agent = cluster.start("any");
+        for (int i = 0; i < ExternalService.MAX; i++) {
+            cluster.store.put(
+                    ExternalService.key("a-" + i, "x"), tagged("a-" + i, "x", 0).encode());
+        }
+        assertInstanceOf(
+                InvalidServiceException.class,
+                register(agent, tagged("a-more", "x", 0)).cause());
+        for (String id : List.of("d1", "d2", "d3")) {
+            Await.value(register(agent, tagged("db", id, 0)));
+        }
+        assertEquals(
+                3,
+                agent.get(any -> any.external.list(one -> true)).stream()
+                        .filter(one -> one.service().equals("db"))
+                        .count());
+    }
+
+    @Test
+    void failedNodeReachesItsServicesThoughAnotherOneCannotBeChanged() throws IOException {
+        Agent agent = cluster.start(
+                "any", ServiceDefinition.named("a").id("x").port(1).build());
+        cluster.store.put(ExternalService.key("a", "x"), tagged("a", "x", 0).encode());
+        register(agent, tagged("db", "d1", 0));
+        NodeState down =
+                NodeState.NONE.withChecks(List.of(new NodeState.Check("ping", "", "", Status.CRITICAL, "", "")));
+        cluster.store.put(ExternalNode.key("rds"), new ExternalNode("rds", "", down).encode());
+
+        agent.call(any -> new ExternalNodes(any.loop, cluster.store, any.external)
+                .copyToServices("rds", service -> cluster.writer));
+        assertEquals(Status.CRITICAL, status());
+    }
+
+    @Test
+    void deregistrationWorksOnAFullStore() throws IOException {
+        Agent agent = cluster.start("any");
+        register(agent, tagged("db", "d1", 0));
+        cluster.store.full(true);
+        agent.get(any -> any.external.deregister("db", "d1", "", cluster.writer));
+        assertEquals(List.of(), cluster.store.keys("rollcall/"));
+    }
+
+    private History candidate(String name, BooleanSupplier member) throws IOException {
+        Agent agent = cluster.start(name);
+        History history = new History(agent.loop, cluster.store, name, true, agent.table);
+        history.preferMembers(member, () -> Future.succeededFuture(true));
+        history.electAlsoIf(agent.external::exist);
+        history.whileRecorder(agent.checker::start, agent.checker::stop);
+        history.start();
+        return history;
+    }
+
+    @Test
+    void agentWithoutAStoreLeavesTheChecksToAVoter() throws IOException {
+        register(cluster.start("any"), tagged("db", "d1", 0));
+        AtomicBoolean promoted = new AtomicBoolean();
+        History auto = candidate("auto", promoted::get);
+        cluster.advance(ofSeconds(3));
+        assertFalse(auto.isRecorder());
+        cluster.advance(ofSeconds(4));
+        assertTrue(auto.isRecorder(), "no voter stands");
+
+        History voter = candidate("voter", () -> !promoted.get());
+        cluster.advance(ofSeconds(10));
+        assertTrue(voter.isRecorder());
+        promoted.set(true);
+        cluster.advance(ofSeconds(10));
+        assertTrue(auto.isRecorder());
+    }
+
+    @Test
+    void definitionWithoutAnyRecordStartsTheElection() throws IOException {
+        cluster.store.put(ExternalService.key("db", "d1"), tagged("db", "d1", 0).encode());
+        candidate("voter", () -> true);
+        probesFind(Outcome.PASS);
+        assertEquals(Status.PASSING, status());
     }
 }
