@@ -119,6 +119,10 @@ final class HealthCheck {
         return definition.id();
     }
 
+    CheckDefinition definition() {
+        return definition;
+    }
+
     /** Changes the definition of a running check; the status stays until the next results. */
     void change(String newInstance, CheckDefinition newDefinition) {
         instance = newInstance;

@@ -10,10 +10,12 @@ import dev.rollcall.registry.model.Status;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
@@ -67,50 +69,66 @@ public final class HealthChecks {
      * @param definitions checks with distinct ids
      */
     public void define(String newInstance, List<CheckDefinition> definitions) {
+        define(newInstance, definitions, false);
+    }
+
+    /** @param keepTraffic whether a new check of a healthy instance is passing also if its initial status is critical */
+    @API(status = API.Status.INTERNAL)
+    public void define(String newInstance, List<CheckDefinition> definitions, boolean keepTraffic) {
+        List<HealthCheck> ended = new ArrayList<>(checks);
+        Map<String, HealthCheck> continued = takeContinued(ended, definitions, !instance.equals(newInstance));
         instance = newInstance;
-        List<HealthCheck> before = new ArrayList<>(checks);
         List<HealthCheck> after = new ArrayList<>(definitions.size());
         boolean healthy = started && status().getsTraffic();
         for (CheckDefinition definition : definitions) {
-            HealthCheck running = running(definition, definitions, after.size());
+            HealthCheck running = continued.get(definition.id());
             if (running == null) {
-                after.add(create(definition, healthy));
+                Status initial = definition.initialStatus();
+                boolean unproven = initial == Status.STARTING || (keepTraffic && initial == Status.CRITICAL);
+                after.add(create(definition, healthy && unproven ? Status.PASSING : initial));
             } else {
-                before.remove(running);
                 running.change(newInstance, definition);
                 after.add(running);
             }
         }
-        before.forEach(HealthCheck::stop);
+        ended.forEach(HealthCheck::stop);
         checks = List.copyOf(after);
     }
 
     /**
-     * Returns the running check with the same id. If there is none, returns the check at the same position if its id is
-     * gone: default ids change with the address of the service.
+     * Removes the running checks that a definition continues, and returns them by its id. The id alone does not tell, because a
+     * default id contains the position of the check and the id of the instance.
+     *
+     * @param renamed whether the instance has another id, as after a change of its address
      */
-    private @Nullable HealthCheck running(CheckDefinition definition, List<CheckDefinition> definitions, int position) {
-        for (HealthCheck check : checks) {
-            if (check.id().equals(definition.id())) {
-                return check;
+    private static Map<String, HealthCheck> takeContinued(
+            List<HealthCheck> running, List<CheckDefinition> definitions, boolean renamed) {
+        List<BiPredicate<CheckDefinition, CheckDefinition>> closestFirst = List.of(
+                (one, other) -> one.id().equals(other.id()) && one.action().equals(other.action()),
+                (one, other) -> one.action().equals(other.action())
+                        && withoutPosition(one).equals(withoutPosition(other)),
+                (one, other) -> one.id().equals(other.id()),
+                (one, other) -> renamed);
+        Map<String, HealthCheck> continued = new HashMap<>();
+        for (BiPredicate<CheckDefinition, CheckDefinition> same : closestFirst) {
+            for (CheckDefinition definition : definitions) {
+                running.remove(continued.computeIfAbsent(
+                        definition.id(),
+                        id -> running.stream()
+                                .filter(check -> same.test(check.definition(), definition))
+                                .findFirst()
+                                .orElse(null)));
             }
         }
-        if (position >= checks.size()) {
-            return null;
-        }
-        HealthCheck other = checks.get(position);
-        return definitions.stream().anyMatch(one -> one.id().equals(other.id())) ? null : other;
+        return continued;
     }
 
-    private HealthCheck create(CheckDefinition definition, boolean healthy) {
-        Status initial = definition.initialStatus();
-        HealthCheck check = new HealthCheck(
-                loop,
-                probes,
-                instance,
-                definition,
-                healthy && initial == Status.STARTING ? Status.PASSING : initial,
-                onStatus);
+    private static String withoutPosition(CheckDefinition check) {
+        return check.id().replaceFirst("^(service:.+?)(:[0-9]+)+$", "$1");
+    }
+
+    private HealthCheck create(CheckDefinition definition, Status initial) {
+        HealthCheck check = new HealthCheck(loop, probes, instance, definition, initial, onStatus);
         if (started) {
             check.start();
         }
