@@ -17,6 +17,7 @@ import dev.rollcall.registry.port.KeyValue.Put;
 import dev.rollcall.registry.port.KeyValueException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,6 +59,9 @@ final class InstanceReconciler implements SharedLease.Holder {
     private final Backoff backoff;
     private AgentIdentity agent;
     private boolean epochAdjusted;
+    /** Whether the earlier run has ended with a {@link Handover} of this instance. */
+    private boolean handedOver;
+
     private RegistrationState state = RegistrationState.WAITING;
     private @Nullable Status loggedStatus;
     private @Nullable AgentIdentity conflictingAgent;
@@ -79,8 +83,8 @@ final class InstanceReconciler implements SharedLease.Holder {
         /** Returns the instance as this agent would write it. */
         Instance instance(AgentIdentity agent);
 
-        /** The store has this record of an earlier run of the agent. */
-        void found(Instance earlier);
+        /** The store has this record of an earlier run of the agent, which may have ended with a {@link Handover}. */
+        void found(Instance earlier, boolean handedOver);
 
         List<CheckView> checks();
 
@@ -89,8 +93,8 @@ final class InstanceReconciler implements SharedLease.Holder {
         /** Applies a request of another agent, and completes when it is saved. */
         Future<Void> apply(InstanceRequest request);
 
-        /** The store contains the instance, since this revision. */
-        void registered(Instance instance, long revision);
+        /** Since this revision, the store contains the instance, or no endpoint in place of a status without traffic. */
+        void applied(Instance instance, long revision);
     }
 
     /** A further condition of a write is false. The keys are known, so only the back-off leads to another attempt. */
@@ -175,7 +179,7 @@ final class InstanceReconciler implements SharedLease.Holder {
 
     /** Whether the store may have a record of this instance written by this agent. */
     boolean isInStore() {
-        return leases.stream().anyMatch(lease -> lease.id() != 0);
+        return leases.stream().anyMatch(lease -> lease.id() != 0) || (pool != null && ownRecord() != null);
     }
 
     /** @param isNew whether no earlier run of the agent is known to have registered the instance */
@@ -239,7 +243,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         }
         stepRunning = true;
         settled = false;
-        step().onComplete(result -> {
+        step().recover(this::leaveTraffic).onComplete(result -> {
             stepRunning = false;
             if (result.failed()) {
                 stepPending = false;
@@ -252,6 +256,50 @@ final class InstanceReconciler implements SharedLease.Holder {
                 endWaiters(waiter -> waiter.complete(storedRevision()));
             }
         });
+    }
+
+    /**
+     * Deletes the keys if a full store refuses a change without which clients would use an endpoint that they must not. Such a store
+     * still deletes keys and renews leases. Fails with the refusal, so that the change is tried again.
+     */
+    private Future<Void> leaveTraffic(Throwable cause) {
+        if (!(cause instanceof KeyValueException refused && refused.isFull()) || stopped || !keys.loaded()) {
+            return Future.failedFuture(cause);
+        }
+        Instance wanted = desired.instance(agent);
+        Instance stored = ownRecord();
+        boolean unhealthy = !wanted.isEndpoint() && desired.goal() == Goal.PRESENT;
+        List<InstanceKeys.TrackedKey> wrong = new ArrayList<>(keys.previousKeys());
+        wrong.removeIf(key -> leases.stream().noneMatch(lease -> key.isAttachedTo(lease.id())));
+        if (stored != null
+                && stored.isEndpoint()
+                && (unhealthy || !stored.hostPort().equals(wanted.hostPort()))) {
+            wrong.addAll(List.of(keys.instance(), keys.endpoint()));
+        }
+        return (wrong.isEmpty() ? Future.succeededFuture(0L) : delete(wrong)).compose(revision -> {
+            if (wanted.status() == Status.DRAINING && !keys.isAssumed()) {
+                desired.applied(wanted, revision);
+                endWaiters(waiter -> waiter.complete(revision));
+            }
+            return Future.failedFuture(cause);
+        });
+    }
+
+    private Future<Long> delete(List<InstanceKeys.TrackedKey> wrong) {
+        leases.forEach(SharedLease::outliveDeletion);
+        return txn(wrong.stream().<Op>map(key -> new Delete(key.key())).toList())
+                .compose(result -> {
+                    if (!result.succeeded()) {
+                        keys.applyReads(result);
+                        return Future.failedFuture("the keys have changed");
+                    }
+                    wrong.forEach(key -> keys.applyWrite(key, result.revision(), null, 0));
+                    loggedStatus = null;
+                    LOG.warn(
+                            "{}: deleted from the store, which has no space for its change; it returns when there is space",
+                            this);
+                    return Future.succeededFuture(result.revision());
+                });
     }
 
     private void retry(Throwable cause) {
@@ -328,19 +376,33 @@ final class InstanceReconciler implements SharedLease.Holder {
                     || stored == null
                     || request != null
                     || !stored.details().override().equals(wanted.details().override());
-            return known ? write(wanted, null) : Future.succeededFuture();
+            return known ? write(wanted, null, 0) : Future.succeededFuture();
         }
-        if (goal == Goal.PRELIMINARY
-                && stored != null
-                && stored.isEndpoint()
-                && stored.agent().epoch() < agent.epoch()) {
+        return writeUnderLease(pool, wanted, goal == Goal.PRELIMINARY ? stored : null);
+    }
+
+    /** @param stored the record, as long as some checks have no result; otherwise null */
+    private Future<Void> writeUnderLease(SharedLease.Pool from, Instance wanted, @Nullable Instance stored) {
+        Instance earlier =
+                stored != null && stored.agent().epoch() < agent.epoch() && stored.isEndpoint() ? stored : null;
+        // After a handover the checks continue with their statuses, so only a new one has to be awaited.
+        Instance instance = earlier != null && (!handedOver || wanted.status() == Status.STARTING) ? earlier : wanted;
+        if (from.handoverLease() != 0) {
+            return write(instance, null, from.handoverLease());
+        }
+        if (earlier != null && !handedOver) {
             // A restarted agent must not take a healthy service out of traffic. The record of the previous run stays
             // until the first probes complete or its lease expires.
             return Future.succeededFuture();
         }
-        SharedLease lease = join(pool, wanted.ttlSeconds());
+        SharedLease lease = join(from, wanted.ttlSeconds());
         // Evaluate the keys again after a grant, because another agent may have taken them meanwhile.
-        return lease.id() == 0 ? lease.grant().compose(ignored -> step()) : write(wanted, lease);
+        return lease.id() == 0 ? lease.grant().compose(ignored -> step()) : write(instance, lease, lease.id());
+    }
+
+    private @Nullable Instance ownRecord() {
+        Instance stored = storedInstance();
+        return stored != null && owns(stored) ? stored : null;
     }
 
     /** An external service belongs to the agent that checks it. */
@@ -397,23 +459,25 @@ final class InstanceReconciler implements SharedLease.Holder {
         epochAdjusted = true;
         if (stored != null && pool == null) {
             if (owns(stored)) {
-                desired.found(stored);
+                desired.found(stored, false);
             }
         } else if (stored != null) {
             if (agent.id().equals(stored.agent().id())) {
-                desired.found(stored);
+                handedOver = Handover.isMarked(keys.instance().pair());
+                desired.found(stored, handedOver);
             }
             agent = agent.after(stored.agent());
         }
     }
 
-    private Future<Void> write(Instance instance, @Nullable SharedLease lease) {
-        String record = asStored(InstanceRecord.encode(instance).encode());
+    private Future<Void> write(Instance instance, @Nullable SharedLease lease, long leaseId) {
+        JsonObject json = InstanceRecord.encode(instance);
+        boolean handingOver = pool != null && leaseId == pool.handoverLease();
+        String record = asStored((handingOver ? Handover.mark(json) : json).encode());
         // gRPC clients would connect to port 0.
         String endpoint = instance.isEndpoint() && instance.port() != 0
                 ? asStored(InstanceRecord.encodeEndpoint(instance).encode())
                 : null;
-        long leaseId = lease == null ? 0 : lease.id();
         List<Op> writes = new ArrayList<>(2);
         for (InstanceKeys.TrackedKey trackedKey : keys.previousKeys()) {
             if (trackedKey.isAttachedTo(leaseId)) {
@@ -476,7 +540,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         }
         Pair pair = keys.instance().pair();
         if (pair != null) {
-            desired.registered(instance, pair.modRevision());
+            desired.applied(instance, pair.modRevision());
         }
     }
 

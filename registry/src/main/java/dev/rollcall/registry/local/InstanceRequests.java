@@ -5,6 +5,7 @@ import dev.rollcall.registry.local.RequestFailedException.Kind;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
@@ -12,12 +13,14 @@ import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.port.KeyValue.Get;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Put;
+import dev.rollcall.registry.port.KeyValueException;
 import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import java.security.GeneralSecurityException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -92,11 +95,27 @@ public final class InstanceRequests {
             return send(service, id, new InstanceRequest(newId(), change, "", null, 0), writer)
                     .compose(reply -> {
                         Pair record = reply.record();
-                        return shown(service, record.modRevision())
-                                .map(new Applied(
-                                        InstanceRecord.decode(record.key(), record.value()), reply.drainDelayMs()));
+                        Instance changed = InstanceRecord.decode(record.key(), record.value());
+                        requireInEffect(change, changed);
+                        return shown(service, record.modRevision()).map(new Applied(changed, reply.drainDelayMs()));
                     });
         });
+    }
+
+    /** An agent of 0.2.0 compares the end of a change with its own clock. */
+    private void requireInEffect(OverrideChange change, Instance changed) {
+        InstanceOverride expected = change.set().at(Instant.ofEpochMilli(loop.currentTimeMillis()));
+        if (expected.nextEnd().isPresent()
+                && !changed.details()
+                        .override()
+                        .parts()
+                        .keySet()
+                        .containsAll(expected.parts().keySet())) {
+            throw new RequestFailedException(
+                    Kind.CONFLICT,
+                    "the change has ended at once by the clock of the agent "
+                            + changed.agent().id() + ": correct that clock, or upgrade the agent");
+        }
     }
 
     private static boolean isOwned(Optional<LocalService> own) {
@@ -206,7 +225,16 @@ public final class InstanceRequests {
                     .compose(read -> read.found().isEmpty()
                             ? Future.failedFuture(unknown(name))
                             : offer(read.found().get(0)))
-                    .onFailure(result::tryFail);
+                    .onFailure(cause -> {
+                        if (cause instanceof KeyValueException refused && refused.isFull()) {
+                            fail(
+                                    Kind.UNAVAILABLE,
+                                    "the store has no space for a request to the agent of " + name + " ("
+                                            + cause.getMessage() + "): send it to that agent, or free space");
+                        } else {
+                            result.tryFail(cause);
+                        }
+                    });
         }
 
         private Future<Void> offer(Pair record) {

@@ -141,11 +141,12 @@ public final class LocalNode {
         List<CheckDefinition> all = new ArrayList<>(changed.checks());
         all.addAll(added.values());
         List<CheckDefinition> valid = new NodeSettings("", Map.of(), all).checks();
+        boolean reloaded = !settings.equals(changed);
         settings = changed;
         registered.clear();
         registered.putAll(added);
         if (started && !stopped) {
-            checks.define("this node", valid);
+            checks.define("this node", valid, reloaded);
             publish();
         }
     }

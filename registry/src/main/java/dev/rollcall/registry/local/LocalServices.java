@@ -62,6 +62,7 @@ public final class LocalServices {
     private final Registration.Shared shared;
     private final Registrations registrations;
     private final LocalNode node;
+    private final Handover handover;
     private final @Nullable SavedServicesFile file;
 
     /**
@@ -111,14 +112,23 @@ public final class LocalServices {
                 options.configured(),
                 options.runtimeCommands());
         this.node = new LocalNode(shared, registrations, this::saveAll);
+        this.handover = new Handover(shared, registrations);
         Path saved = options.savedServices();
         if (saved == null) {
             this.file = null;
         } else {
-            this.file = new SavedServicesFile(loop, saved, registrations, node::saved);
-            SavedServices earlier = file.read();
+            this.file = new SavedServicesFile(
+                    loop, saved, registrations, () -> registrations.saved().with(node.saved(), handover.inProgress()));
+            SavedServices earlier = file.read().startingAt(loop.currentTimeMillis());
             registrations.restore(earlier);
             node.restore(earlier.node());
+            handover.restore(earlier.handover());
+            // After a crash, the file must not bring back what this start has replaced or used up.
+            if (earlier.handover() != null
+                    || registrations.saved().services().size()
+                            < earlier.services().size()) {
+                file.changed();
+            }
         }
     }
 
@@ -155,6 +165,7 @@ public final class LocalServices {
         this.registrations = services.registrations;
         this.shared = services.shared;
         this.node = services.node;
+        this.handover = services.handover;
         this.file = services.file;
         this.user = user;
     }
@@ -197,6 +208,8 @@ public final class LocalServices {
         loop.run(() -> {
             node.start();
             registrations.start();
+            handover.complete();
+            var unused = saveOrWarn(false);
         });
     }
 
@@ -204,6 +217,11 @@ public final class LocalServices {
     @API(status = API.Status.INTERNAL)
     public LocalNode node() {
         return node;
+    }
+
+    @API(status = API.Status.INTERNAL)
+    public Handover handover() {
+        return handover;
     }
 
     /**
@@ -393,12 +411,29 @@ public final class LocalServices {
             if (enabled != registrations.isAgentInMaintenance()) {
                 registrations.all().forEach(registration -> registration.setDrainUser(user));
             }
-            if (registrations.setAgentMaintenance(mode) && file != null) {
+            boolean changed = registrations.setAgentMaintenance(mode);
+            for (Registration registration : registrations.all()) {
+                changed |= registration.setTeamMaintenance(null, user);
+            }
+            if (changed && file != null) {
                 file.changed();
             }
             node.publish();
             return save();
         });
+    }
+
+    /**
+     * Starts or ends the maintenance mode of the agent for one instance, on behalf of a user who owns its service but not the
+     * agent. It is independent of {@link #setMaintenance}, and {@link #setAgentMaintenance} replaces it.
+     */
+    @API(status = API.Status.INTERNAL)
+    public Future<Void> setTeamMaintenance(String service, String id, boolean enabled, String reason) {
+        return change(
+                service,
+                id,
+                false,
+                () -> registrations.require(service, id).setTeamMaintenance(maintenanceReason(enabled, reason), user));
     }
 
     /** Whether the mode of {@link #setAgentMaintenance} is on. */
@@ -519,6 +554,18 @@ public final class LocalServices {
         return requestDrain(service, selected -> drainAndWait(selected, Registration.DRAIN_REQUESTED));
     }
 
+    /**
+     * Drains services like {@link #drain}, but the drain also ends with this run of the agent.
+     *
+     * @param wait whether to wait like {@link #drainAndWait(String)}
+     */
+    public Future<Void> drainUntilRestart(@Nullable String service, boolean wait) {
+        return loop.call(() -> wait
+                ? drainAndWait(registrations.of(service), Registration.DRAIN_UNTIL_RESTART)
+                : writeDraining(registrations.of(service), Registration.DRAIN_UNTIL_RESTART)
+                        .mapEmpty());
+    }
+
     /** @deprecated use {@link #drainAndWait(String)} */
     @Deprecated(since = "0.2.0")
     public Future<Void> drainAndSettle(@Nullable String service) {
@@ -539,13 +586,12 @@ public final class LocalServices {
         });
     }
 
-    /** Drains all registered instances, waits for the drain delay, and revokes all leases. Never fails. */
+    /**
+     * Drains all registered instances, waits for the drain delay, and revokes all leases. After the announcement of a handover it
+     * leaves the instances listed instead. Never fails.
+     */
     public Future<Void> stop() {
-        return loop.call(() -> drainAndWait(
-                        registrations.all().stream()
-                                .filter(Registration::isInStore)
-                                .toList(),
-                        "the agent is stopping")
+        return loop.call(() -> drainOrHandOver()
                 .otherwiseEmpty()
                 .compose(ignored -> Future.join(
                         registrations.all().stream().map(Registration::stop).toList()))
@@ -554,6 +600,16 @@ public final class LocalServices {
                 .eventually(this::closeFile)
                 .<Void>mapEmpty()
                 .otherwiseEmpty());
+    }
+
+    private Future<?> drainOrHandOver() {
+        return handover.beginStop()
+                ? Future.join(handover.moveInstances(), saveOrWarn(true))
+                : drainAndWait(
+                        registrations.all().stream()
+                                .filter(Registration::isInStore)
+                                .toList(),
+                        "the agent is stopping");
     }
 
     private Future<List<DrainResult>> writeDraining(List<Registration> selected, String reason) {

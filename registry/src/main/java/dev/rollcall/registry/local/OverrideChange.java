@@ -1,10 +1,15 @@
 package dev.rollcall.registry.local;
 
 import dev.rollcall.registry.model.InstanceOverride;
+import dev.rollcall.registry.model.InstanceOverride.Origin;
 import dev.rollcall.registry.model.InstanceOverride.Part;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -22,9 +27,38 @@ import org.apiguardian.api.API;
 public record OverrideChange(InstanceOverride set, Set<Part> ended, String reason, String user) {
     static final OverrideChange NONE = new OverrideChange(InstanceOverride.NONE, Set.of(), "", "");
 
+    private static final long MAX_TRANSIT_SECONDS = 10;
+
     public OverrideChange {
         ended = Set.copyOf(ended);
         InstanceOverride.requireReason(reason);
+    }
+
+    /**
+     * Returns the change with its times on the clock of the receiver, so that each part lasts as long as the sender has meant. A
+     * small difference of the clocks is the time in transit, and leaves the requested end as it is.
+     */
+    OverrideChange receivedAt(Instant now) {
+        Map<Part, Origin> parts = new HashMap<>(set.parts());
+        parts.replaceAll((part, sent) -> {
+            if (sent.until() == null) {
+                return sent;
+            }
+            // In seconds first: the nanoseconds between the times of an untrusted record can overflow.
+            long seconds = sent.until().getEpochSecond() - sent.since().getEpochSecond();
+            long offsetSeconds = Math.abs(now.getEpochSecond() - sent.since().getEpochSecond());
+            return seconds < 0
+                            || seconds > Integer.MAX_VALUE
+                            || offsetSeconds <= Math.min(MAX_TRANSIT_SECONDS, seconds / 10)
+                    ? sent
+                    : new Origin(
+                            sent.reason(),
+                            sent.user(),
+                            sent.agent(),
+                            now,
+                            now.plus(Duration.between(sent.since(), sent.until())));
+        });
+        return new OverrideChange(new InstanceOverride(parts, set.weight(), set.tags()), ended, reason, user);
     }
 
     JsonObject encode() {

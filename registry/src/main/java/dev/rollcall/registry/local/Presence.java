@@ -39,6 +39,7 @@ public final class Presence {
     private final Registration.Shared shared;
     private final Registrations registrations;
     private final LocalNode node;
+    private final Handover handover;
     private final EndpointTable table;
     private final Self self;
     private final String key;
@@ -69,6 +70,7 @@ public final class Presence {
         this.loop = shared.loop();
         this.registrations = local.registrations();
         this.node = local.node();
+        this.handover = local.handover();
         this.table = table;
         this.self = self;
         this.key = AgentRecord.key(self.user(), shared.agent());
@@ -81,6 +83,7 @@ public final class Presence {
         loop.run(() -> {
             if (!started) {
                 started = true;
+                handover.awaitAgentRecord(() -> denied || !written.isEmpty());
                 registrations.onChange(this::changed);
                 table.uses().onNew(this::changed);
                 expireUses();
@@ -88,18 +91,22 @@ public final class Presence {
         });
     }
 
-    /** Deletes the record, so that the agent does not count as vanished. Never fails. */
+    /** Deletes the record or hands it over, so that the agent does not count as vanished. Never fails. */
     public Future<Void> stop() {
         return loop.call(() -> {
             stopped = true;
             if (!started || denied) {
                 return Future.succeededFuture();
             }
-            List<Op> deletes = List.of(new Delete(key), new Delete(key + AgentRecord.ALIVE));
+            List<Op> writes = handover.beginStop()
+                    ? puts(
+                            record().encode(),
+                            Objects.requireNonNull(shared.leases()).handoverLease())
+                    : List.of(new Delete(key), new Delete(key + AgentRecord.ALIVE));
             return loop.withTimeout(
                             CALL_TIMEOUT_MS,
-                            writing.transform(done -> shared.store().txn(List.of(), deletes, List.of())))
-                    .transform(deleted -> leave());
+                            writing.transform(done -> shared.store().txn(List.of(), writes, List.of())))
+                    .transform(done -> leave());
         });
     }
 
@@ -175,8 +182,7 @@ public final class Presence {
             return Future.succeededFuture();
         }
         written = "";
-        List<Op> puts = List.of(new Put(key, value, 0), new Put(key + AgentRecord.ALIVE, "", id));
-        return loop.withTimeout(CALL_TIMEOUT_MS, shared.store().txn(List.of(), puts, List.of()))
+        return loop.withTimeout(CALL_TIMEOUT_MS, shared.store().txn(List.of(), puts(value, id), List.of()))
                 .onFailure(cause -> {
                     if (cause instanceof KeyValueException refused && refused.isLeaseNotFound()) {
                         joined.notFound(id);
@@ -189,6 +195,10 @@ public final class Presence {
                     waitFor(MIN_INTERVAL_MS);
                     return null;
                 });
+    }
+
+    private List<Op> puts(String record, long leaseId) {
+        return List.of(new Put(key, record, 0), new Put(key + AgentRecord.ALIVE, "", leaseId));
     }
 
     private void failed(Throwable cause) {

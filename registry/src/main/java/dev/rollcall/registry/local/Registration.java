@@ -42,6 +42,7 @@ final class Registration implements InstanceReconciler.Desired {
     private static final Logger LOG = LoggerFactory.getLogger(Registration.class);
 
     static final String DRAIN_REQUESTED = "drain requested";
+    static final String DRAIN_UNTIL_RESTART = "drain requested until the agent restarts";
 
     private static final long CLOCK_CHECK_MS = 60_000;
 
@@ -49,7 +50,6 @@ final class Registration implements InstanceReconciler.Desired {
     private final Owner owner;
     private final HostAddresses addresses;
     private final AgentUser agentUser;
-    private final boolean configured;
     private final boolean external;
     private final HealthChecks checks;
     private final CriticalTimer criticalTimer;
@@ -59,6 +59,7 @@ final class Registration implements InstanceReconciler.Desired {
     /** The definition with the address of this host. */
     private ServiceDefinition definition;
 
+    private boolean configured;
     private long heapBytes;
     private boolean addressKnown;
     /** Whether the instance was registered in this run of the agent. */
@@ -78,6 +79,9 @@ final class Registration implements InstanceReconciler.Desired {
     private String endReason = "";
 
     private @Nullable String agentMaintenance;
+    /** See {@link LocalServices#setTeamMaintenance}. */
+    private @Nullable String teamMaintenance;
+
     private NodeHealth node = NodeHealth.NONE;
     /** Statuses of the TTL checks when the owner was last told. */
     private List<Status> reportedStatuses = List.of();
@@ -172,14 +176,19 @@ final class Registration implements InstanceReconciler.Desired {
         Map<String, ReportedStatus> reported = new HashMap<>();
         // Default check ids contain the id of the instance.
         checks.reported().forEach((checkId, status) -> reported.put(checkId.replace(id(), stableId()), status));
-        return reported.isEmpty() && !drainRequested && override.isEmpty() && users.equals(InstanceUsers.NONE)
+        return reported.isEmpty()
+                        && !drainRequested
+                        && override.isEmpty()
+                        && users.equals(InstanceUsers.NONE)
+                        && teamMaintenance == null
                 ? null
-                : new SavedInstance(name(), drainRequested, reported, users, override);
+                : new SavedInstance(name(), drainRequested, reported, users, override, teamMaintenance);
     }
 
     /** Continues with the state of an earlier run, before the first {@link #refresh}. */
     void resume(SavedInstance earlier) {
         users = earlier.users();
+        teamMaintenance = earlier.teamMaintenance();
         setOverride(earlier.override());
         isNew = false;
         checks.resume(earlier.checks());
@@ -217,6 +226,10 @@ final class Registration implements InstanceReconciler.Desired {
     /** See {@link InstanceReconciler#isInStore}. */
     boolean isInStore() {
         return reconciler.isInStore();
+    }
+
+    RegistrationState state() {
+        return reconciler.state();
     }
 
     LocalService view() {
@@ -261,6 +274,12 @@ final class Registration implements InstanceReconciler.Desired {
         refresh();
     }
 
+    /** Continues with a definition of the agent's configuration, also if the service has registered itself. */
+    void configure(ServiceDefinition newDeclared) {
+        configured = true;
+        change(newDeclared);
+    }
+
     /** Starts or changes an external service. No record is written between the change of its checks and their fixed statuses. */
     void defineExternal(ExternalService service) {
         ServiceDefinition stored = service.definition();
@@ -290,7 +309,7 @@ final class Registration implements InstanceReconciler.Desired {
             }
             definition = updated;
             reconciler.logNext();
-            checks.define(name(), updated.checks());
+            checks.define(name(), updated.checks(), configured);
         }
         if (!started) {
             started = true;
@@ -344,7 +363,7 @@ final class Registration implements InstanceReconciler.Desired {
     }
 
     private @Nullable String maintenanceReason() {
-        return maintenance() != null ? maintenance() : agentMaintenance;
+        return maintenance() != null ? maintenance() : agentMaintenance != null ? agentMaintenance : teamMaintenance;
     }
 
     /**
@@ -382,7 +401,8 @@ final class Registration implements InstanceReconciler.Desired {
     private void applyOverride(OverrideChange change) {
         String user = change.user();
         InstanceOverride changed = override.change(change.set(), change.ended());
-        boolean undrain = change.ended().contains(Part.DRAIN) && drainRequested;
+        boolean undrain =
+                change.ended().contains(Part.DRAIN) && (drainRequested || DRAIN_UNTIL_RESTART.equals(drainReason));
         if (undrain || !changed.equals(override)) {
             endReason = change.ended().isEmpty() ? "" : PlainText.escape(change.reason());
         }
@@ -436,6 +456,17 @@ final class Registration implements InstanceReconciler.Desired {
         modeChanged();
     }
 
+    /** See {@link LocalServices#setTeamMaintenance}. Returns whether anything has changed. */
+    boolean setTeamMaintenance(@Nullable String reason, String user) {
+        if (Objects.equals(teamMaintenance, reason)) {
+            return false;
+        }
+        teamMaintenance = reason;
+        setDrainUser(user);
+        modeChanged();
+        return true;
+    }
+
     /** Sets the state of the host, whose checks count like those of this instance. */
     void setNode(NodeHealth changed) {
         node = changed;
@@ -458,13 +489,13 @@ final class Registration implements InstanceReconciler.Desired {
     /**
      * Drains the instance; completes when the store has recorded it.
      *
-     * @param reason for the history; ignored if the instance is draining already
+     * @param reason for the history; only that of a lasting drain replaces the reason of another one
      */
     Future<DrainResult> drain(String reason, String user) {
         if (drainReason == null) {
             setDrainUser(user);
         }
-        drainReason = drainReason == null ? reason : drainReason;
+        drainReason = drainReason == null || reason.equals(DRAIN_REQUESTED) ? reason : drainReason;
         drainRequested = drainRequested || reason.equals(DRAIN_REQUESTED);
         Promise<DrainResult> promise = drainPromise;
         if (promise == null) {
@@ -566,18 +597,20 @@ final class Registration implements InstanceReconciler.Desired {
 
     @Override
     public Future<Void> apply(InstanceRequest request) {
-        override(request.change());
+        override(request.change().receivedAt(now()));
         return owner.save(this);
     }
 
     @Override
-    public void found(Instance earlier) {
+    public void found(Instance earlier, boolean handedOver) {
+        if (external || handedOver) {
+            checks.takeOver(earlier.details().checks());
+        }
         if (external) {
             // The record is all that the previous checker has left.
             users = InstanceUsers.of(
                     users.registration(), earlier.details().users().drain());
             drainedOnce = !users.drain().isEmpty();
-            checks.takeOver(earlier.details().checks());
             setOverride(earlier.details().override());
             endReason = earlier.status() == Status.PASSING ? earlier.details().reason() : "";
         }
@@ -586,7 +619,7 @@ final class Registration implements InstanceReconciler.Desired {
     }
 
     @Override
-    public void registered(Instance instance, long revision) {
+    public void applied(Instance instance, long revision) {
         if (drainPromise != null && instance.status() == Status.DRAINING) {
             drainPromise.tryComplete(new DrainResult(revision, loop.nanoTime()));
         }

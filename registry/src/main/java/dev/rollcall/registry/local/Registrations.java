@@ -195,7 +195,8 @@ final class Registrations {
                 maintenance,
                 agentMaintenance,
                 instances,
-                SavedNode.NONE);
+                SavedNode.NONE,
+                null);
     }
 
     /** Returns the part of {@link #saved()} for an instance, or for the one that has its id now. */
@@ -206,7 +207,7 @@ final class Registrations {
                 : new SavedServices.Change(
                         current.stableName(),
                         redefined,
-                        redefined ? current.declared() : null,
+                        redefined && !current.isConfigured() ? current.declared() : null,
                         current.maintenance(),
                         current.saved());
     }
@@ -302,7 +303,7 @@ final class Registrations {
 
     /**
      * Replaces the configured services, and touches only those that differ. As at the start, the configuration replaces a
-     * registration at runtime.
+     * registration at runtime, which keeps its traffic, its drain and its override.
      *
      * @param naming returns the service and the id that a definition has on this host
      * @param deregister has to {@link #remove} the registration
@@ -326,15 +327,16 @@ final class Registrations {
         List<String> removed = new ArrayList<>();
         for (Registration registration : replaced) {
             String name = naming.apply(registration.declared());
-            ServiceDefinition definition = registration.isConfigured() ? wanted.remove(name) : null;
+            ServiceDefinition definition = wanted.remove(name);
             if (definition == null) {
                 removed.add(name);
                 deregister.accept(registration);
-            } else if (!definition.equals(registration.declared())) {
+            } else if (!registration.isConfigured() || !definition.equals(registration.declared())) {
                 changed.add(name);
                 usedChecks += definition.checks().size()
                         - registration.declared().checks().size();
-                registration.change(definition);
+                usedBytes -= registration.heapBytes();
+                registration.configure(definition);
                 index(registration);
             }
         }

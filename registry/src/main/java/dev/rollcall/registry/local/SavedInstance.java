@@ -14,6 +14,7 @@ import java.io.Writer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state of one instance that outlasts a restart of the agent. It is saved under {@link Registration#stableName}.
@@ -22,19 +23,25 @@ import java.util.TreeMap;
  * @param drained whether a drain was requested and not undone
  * @param checks state of the TTL checks, by check id
  * @param override an earlier release saves only its maintenance mode, see {@link SavedServices#maintenance}
+ * @param teamMaintenance reason of the mode of {@link LocalServices#setTeamMaintenance}; null if it is off
  */
 record SavedInstance(
         String name,
         boolean drained,
         Map<String, ReportedStatus> checks,
         InstanceUsers users,
-        InstanceOverride override) {
+        InstanceOverride override,
+        @Nullable String teamMaintenance) {
     SavedInstance(String name, boolean drained, Map<String, ReportedStatus> checks) {
-        this(name, drained, checks, InstanceUsers.NONE, InstanceOverride.NONE);
+        this(name, drained, checks, InstanceUsers.NONE, InstanceOverride.NONE, null);
     }
 
     SavedInstance {
         checks = Map.copyOf(checks);
+    }
+
+    SavedInstance withChecks(Map<String, ReportedStatus> other) {
+        return new SavedInstance(name, drained, other, users, override, teamMaintenance);
     }
 
     static void encode(Map<String, SavedInstance> instances, Writer out) throws IOException {
@@ -59,6 +66,9 @@ record SavedInstance(
                                 .put("atMs", report.atMs())));
         JsonObject json =
                 new JsonObject().put("name", name).put("drained", drained).put("checks", reports);
+        if (teamMaintenance != null) {
+            json.put("teamMaintenance", teamMaintenance);
+        }
         if (!override.isEmpty()) {
             json.put("override", override.encode());
         }
@@ -91,6 +101,7 @@ record SavedInstance(
                 json.getBoolean("drained"),
                 checks,
                 InstanceUsers.of(json.getString("registrationUser", ""), json.getString("drainUser", "")),
-                InstanceOverride.decode(json.getJsonObject("override", new JsonObject())));
+                InstanceOverride.decode(json.getJsonObject("override", new JsonObject())),
+                json.getString("teamMaintenance"));
     }
 }

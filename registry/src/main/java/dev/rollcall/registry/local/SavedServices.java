@@ -1,5 +1,6 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.registry.check.ReportedStatus;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import io.vertx.core.json.DecodeException;
@@ -21,14 +22,16 @@ import org.jspecify.annotations.Nullable;
  * @param maintenance reason by service and id, for example {@code web/web-1}
  * @param agentMaintenance reason of the maintenance mode of the whole agent; null if it is off
  * @param instances by {@link Registration#stableName}
+ * @param handover null unless the agent has stopped with a handover
  */
 record SavedServices(
         List<ServiceDefinition> services,
         Map<String, String> maintenance,
         @Nullable String agentMaintenance,
         Map<String, SavedInstance> instances,
-        SavedNode node) {
-    static final SavedServices NONE = new SavedServices(List.of(), Map.of(), null, Map.of(), SavedNode.NONE);
+        SavedNode node,
+        Handover.@Nullable Lease handover) {
+    static final SavedServices NONE = new SavedServices(List.of(), Map.of(), null, Map.of(), SavedNode.NONE, null);
 
     private static final int VERSION = 1;
 
@@ -91,11 +94,28 @@ record SavedServices(
                 modes.compute(instance.name(), (name, none) -> change.maintenance());
             }
         }
-        return new SavedServices(List.copyOf(defined.values()), modes, agentMaintenance, states, node);
+        return new SavedServices(List.copyOf(defined.values()), modes, agentMaintenance, states, node, handover);
     }
 
-    SavedServices with(SavedNode other) {
-        return new SavedServices(services, maintenance, agentMaintenance, instances, other);
+    SavedServices with(SavedNode otherNode, Handover.@Nullable Lease otherHandover) {
+        return new SavedServices(services, maintenance, agentMaintenance, instances, otherNode, otherHandover);
+    }
+
+    /** Returns the state for a start. Within the time of a handover each TTL begins again, because no service could report. */
+    SavedServices startingAt(long nowMs) {
+        if (handover == null || handover.untilMs() < nowMs) {
+            return this;
+        }
+        Map<String, SavedInstance> states = new HashMap<>(instances);
+        states.replaceAll((key, state) -> state.withChecks(renewed(state.checks(), nowMs)));
+        SavedNode host = new SavedNode(node.checks(), renewed(node.reported(), nowMs));
+        return new SavedServices(services, maintenance, agentMaintenance, states, host, handover);
+    }
+
+    private static Map<String, ReportedStatus> renewed(Map<String, ReportedStatus> reports, long nowMs) {
+        Map<String, ReportedStatus> renewed = new HashMap<>(reports);
+        renewed.replaceAll((id, report) -> new ReportedStatus(report.status(), report.output(), nowMs));
+        return renewed;
     }
 
     /**
@@ -112,6 +132,9 @@ record SavedServices(
         }
         out.write(" ],\n\"maintenance\" : " + Json.encodePrettily(maintenance));
         out.write(",\n\"agentMaintenance\" : " + Json.encode(agentMaintenance));
+        if (handover != null) {
+            out.write(",\n\"handover\" : " + handover.encode());
+        }
         if (!node.equals(SavedNode.NONE)) {
             out.write(",\n\"node\" : " + node.encode());
         }
@@ -141,7 +164,8 @@ record SavedServices(
                             DefinitionJson.texts(json, "maintenance"),
                             json.getString("agentMaintenance"),
                             SavedInstance.decodeAll(json.getJsonObject("instances", new JsonObject())),
-                            SavedNode.decode(json.getJsonObject("node")))
+                            SavedNode.decode(json.getJsonObject("node")),
+                            Handover.Lease.decode(json.getJsonObject("handover")))
                     .with(changes.after(json.getLong("id", 0L)));
         } catch (DecodeException | ClassCastException | NullPointerException | IllegalArgumentException malformed) {
             // JsonObject reports nulls and values of the wrong type with these exceptions.

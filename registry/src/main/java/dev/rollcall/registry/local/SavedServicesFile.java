@@ -42,11 +42,12 @@ final class SavedServicesFile {
     private static final Logger LOG = LoggerFactory.getLogger(SavedServicesFile.class);
     private static final long MIN_JOURNAL_BYTES = 256 << 10;
     private static final long RENEWALS_MS = 1_000;
+    private static final long RETRY_MS = 2_000;
 
     private final EventLoopExecutor loop;
     private final Path path;
     private final Registrations content;
-    private final Supplier<SavedNode> node;
+    private final Supplier<SavedServices> whole;
     private final Journal journal;
     private final List<Waiter> waiters = new ArrayList<>();
     /** Instances with unwritten changes, and whether their definition is among these. */
@@ -68,14 +69,17 @@ final class SavedServicesFile {
     private long savedChanges;
     private boolean saving;
     private boolean failureLogged;
+    private long retryTimer = -1;
+    /** Whether another agent had the lock at the last attempt. A repeated save would replace its file when it restarts. */
+    private volatile boolean lockedByOther;
     /** The open lock file; holds the lock until it is closed. */
     private volatile @Nullable FileChannel lock;
 
     /** A caller that waits until its change is saved. */
     private record Waiter(long change, Promise<Void> saved) {}
 
-    SavedServicesFile(EventLoopExecutor loop, Path path, Registrations content, Supplier<SavedNode> node) {
-        this.node = node;
+    SavedServicesFile(EventLoopExecutor loop, Path path, Registrations content, Supplier<SavedServices> whole) {
+        this.whole = whole;
         this.loop = loop;
         this.path = path;
         this.content = content;
@@ -131,6 +135,7 @@ final class SavedServicesFile {
                 channel.close();
             }
         }
+        lockedByOther = !locked;
         if (!locked) {
             throw new IOException("another agent uses this directory, each needs its own --data-dir");
         }
@@ -144,6 +149,7 @@ final class SavedServicesFile {
             changed();
         }
         closed = true;
+        loop.cancel(retryTimer);
         return saveOrWarn().onComplete(ignored -> unlock());
     }
 
@@ -200,7 +206,9 @@ final class SavedServicesFile {
         return save().onSuccess(ignored -> failureLogged = false).otherwise(cause -> {
             if (!failureLogged) {
                 failureLogged = true;
-                LOG.warn("a restart of the agent loses drains and the statuses of TTL checks: {}", cause.getMessage());
+                LOG.warn(
+                        "until a save succeeds, a restart of the agent loses drains and the statuses of TTL checks: {}",
+                        cause.getMessage());
             }
             return null;
         });
@@ -230,6 +238,9 @@ final class SavedServicesFile {
                     outdated |= result.failed();
                     if (result.succeeded()) {
                         savedChanges = included;
+                    } else if (!closed && !lockedByOther) {
+                        loop.cancel(retryTimer);
+                        retryTimer = loop.after(RETRY_MS, this::saveOrWarn);
                     }
                     List<Waiter> done = waiters.stream()
                             .filter(waiter -> waiter.change() <= included)
@@ -251,7 +262,7 @@ final class SavedServicesFile {
         if (outdated || journalBytes > Math.max(MIN_JOURNAL_BYTES, fileBytes)) {
             outdated = false;
             unwritten.clear();
-            SavedServices current = content.saved().with(node.get());
+            SavedServices current = whole.get();
             return () -> {
                 replace(current);
                 journal.delete();

@@ -38,6 +38,7 @@ final class SharedLease {
     private Future<Void> granted = Future.succeededFuture();
     private long auditTimer = -1;
     private long auditNanos;
+    private long revocableNanos;
 
     /** An instance or the agent itself, with keys on the lease. */
     interface Holder {
@@ -55,10 +56,21 @@ final class SharedLease {
         private final EventLoopExecutor loop;
         private final KeyValue store;
         private final Map<Integer, SharedLease> byTtl = new HashMap<>();
+        private long handoverLease;
 
         Pool(EventLoopExecutor loop, KeyValue store) {
             this.loop = loop;
             this.store = store;
+        }
+
+        /** Returns the lease that all keys move to while the agent stops with a {@link Handover}; otherwise 0. */
+        long handoverLease() {
+            return handoverLease;
+        }
+
+        /** From this call on, no lease deletes a key. One that cannot move stays for its TTL, as after a crash. */
+        void handOver(long lease) {
+            handoverLease = lease;
         }
 
         /** Returns the lease with this TTL, which may have to be {@linkplain #grant granted}. */
@@ -74,8 +86,9 @@ final class SharedLease {
         this.pool = pool;
         this.loop = pool.loop;
         this.ttlSeconds = ttlSeconds;
+        this.revocableNanos = loop.nanoTime();
         this.lease = new RenewedLease(loop, pool.store, this::lost);
-        this.strays = new StrayKeys(loop, pool.store, lease::id);
+        this.strays = new StrayKeys(loop, pool.store, () -> pool.handoverLease == 0 ? lease.id() : 0);
     }
 
     /** Returns the lease id, 0 before it is granted. */
@@ -107,10 +120,18 @@ final class SharedLease {
         holders.remove(holder);
         if (holders.isEmpty()) {
             pool.byTtl.remove(ttlSeconds, this);
+            if (pool.handoverLease != 0 || loop.nanoTime() - revocableNanos < 0) {
+                lease.detach();
+            }
             return lease.revoke();
         }
         auditWithin(LATE_WRITE_MS);
         return strays.delete(holder.keys());
+    }
+
+    /** Lets the lease expire if its last holder leaves soon: other agents tell a deleted record from a lost one by its lease. */
+    void outliveDeletion() {
+        revocableNanos = loop.nanoTime() + CALL_TIMEOUT_MS * 1_000_000;
     }
 
     /** The store has refused a write, because it does not know this lease or denies one of its keys. */

@@ -30,7 +30,7 @@ final class StrayKeys {
     private final Set<String> unwanted = new LinkedHashSet<>();
     private Future<Void> deleted = Future.succeededFuture();
 
-    /** @param lease returns the current id of the lease, 0 if it is gone with all its keys */
+    /** @param lease returns the current id of the lease, 0 if it is gone or its keys have to stay */
     StrayKeys(EventLoopExecutor loop, KeyValue store, LongSupplier lease) {
         this.loop = loop;
         this.store = store;

@@ -100,6 +100,21 @@ class InstanceRequestsTest {
     }
 
     @Test
+    void drainLastsForItsDurationWhateverTheClockOfTheSenderShows() throws IOException {
+        cluster.start("owner", WEB);
+        Agent other = cluster.start("other");
+        for (int hours : List.of(-2, 2)) {
+            Instant sent = cluster.now().plus(Duration.ofHours(hours));
+            other.get(override(InstanceOverride.drain(
+                    new InstanceOverride.Origin("", "", "other", sent, sent.plus(ofMinutes(3))))));
+            cluster.advance(ofMinutes(2));
+            assertEquals(Status.DRAINING, web().status());
+            cluster.advance(ofMinutes(2));
+            assertEquals(Status.PASSING, web().status());
+        }
+    }
+
+    @Test
     void drainThatEndsWhileTheAgentIsDownDoesNotReturn() throws IOException {
         Agent owner = cluster.start("owner", WEB);
         owner.get(override(set(Part.DRAIN, ofMinutes(1))));

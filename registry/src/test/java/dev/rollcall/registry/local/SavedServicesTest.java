@@ -182,7 +182,8 @@ class SavedServicesTest {
                         new SavedInstance("web/1", true, Map.of("c", new ReportedStatus(Status.WARNING, "slow", 7)))),
                 new SavedNode(
                         List.of(CheckDefinition.tcp("db:1").id("db").build()),
-                        Map.of("c", new ReportedStatus(Status.PASSING, "fine", 8))));
+                        Map.of("c", new ReportedStatus(Status.PASSING, "fine", 8))),
+                new Handover.Lease(-5, 9));
         for (SavedServices content : List.of(saved, SavedServices.NONE)) {
             StringWriter text = new StringWriter();
             content.encode(text, 1);

@@ -24,6 +24,7 @@ final class Faults {
     enum Kind {
         CALL,
         KILL,
+        HANDOVER,
         LOSE_FILES,
         PAUSE,
         PARTITION,
@@ -31,6 +32,7 @@ final class Faults {
         SILENCE_WATCHES,
         REPLACE_HOST,
         STORE_OUTAGE,
+        FULL_STORE,
         COMPACT,
         RESTORE,
         JUNK_RECORD,
@@ -93,6 +95,16 @@ final class Faults {
                     host.kill(kind == Kind.KILL);
                     repairLater(() -> startIfPresent(host));
                 });
+            case HANDOVER ->
+                onSomeHosts(host -> {
+                    Agent stopping = host.handOver();
+                    repairLater(() -> {
+                        if (stopping != null && stopping.equals(host.agent)) {
+                            host.kill(true);
+                        }
+                        startIfPresent(host);
+                    });
+                });
             case PAUSE ->
                 onSomeAgents(kind, agent -> {
                     agent.process.pause();
@@ -122,6 +134,11 @@ final class Faults {
                     store.setDown(false);
                     store.observe();
                 });
+            }
+            case FULL_STORE -> {
+                world.trace("the store is full");
+                store.keys.full(true);
+                repairLater(() -> store.keys.full(false));
             }
             case COMPACT -> store.keys.compact();
             case RESTORE -> {

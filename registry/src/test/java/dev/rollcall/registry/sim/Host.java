@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -68,6 +69,26 @@ final class Host {
             agent.start();
             apps.forEach(app -> settle(app, Reason.UNREGISTERED));
         }
+    }
+
+    /** Begins an orderly stop after the announcement of a handover, and returns the agent that stops. */
+    @Nullable
+    Agent handOver() {
+        Agent stopping = agent;
+        if (stopping != null) {
+            world.trace(name + " hands over");
+            // Short enough for the instances of a host that is replaced meanwhile to expire before the final check.
+            stopping.services
+                    .handover()
+                    .announce(Duration.ofSeconds(20))
+                    .compose(until -> stopping.services.stop())
+                    .onSuccess(stopped -> world.events.after(0, () -> {
+                        if (stopping.equals(agent)) {
+                            kill(true);
+                        }
+                    }));
+        }
+        return stopping;
     }
 
     void kill(boolean keepFiles) {

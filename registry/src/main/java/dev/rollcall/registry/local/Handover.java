@@ -1,0 +1,175 @@
+package dev.rollcall.registry.local;
+
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.port.KeyValue;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import org.apiguardian.api.API;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the instances of this agent listed from an orderly stop until its next start. The public methods are thread-safe; the others
+ * are confined to the loop.
+ *
+ * <p>An announcement grants a lease that is never renewed. The stop moves all keys to it instead of draining, and marks the records.
+ * The next run continues with the statuses in marked records, moves the keys to its own leases, and then revokes that lease with
+ * the instances that it no longer has.
+ */
+@API(status = API.Status.INTERNAL)
+public final class Handover {
+    public static final Duration DEFAULT_TIME = Duration.ofSeconds(60);
+
+    private static final Logger LOG = LoggerFactory.getLogger(Handover.class);
+    /** No agent checks the instances during this time. */
+    private static final Duration MAX_TIME = Duration.ofHours(1);
+
+    private static final String FIELD = "handover";
+    private static final long CALL_TIMEOUT_MS = 5_000;
+    private static final long TAKEOVER_POLL_MS = 500;
+
+    private final EventLoopExecutor loop;
+    private final KeyValue store;
+    private final SharedLease.Pool leases;
+    private final Registrations registrations;
+    private BooleanSupplier agentRecordWritten = () -> true;
+    private @Nullable Lease inherited;
+    private @Nullable Lease announced;
+    private long endNanos;
+    private boolean stopping;
+
+    /** The lease of a handover, and its end in milliseconds since 1970. */
+    record Lease(long id, long untilMs) {
+        JsonObject encode() {
+            return JsonObject.of("lease", Long.toHexString(id), "untilMs", untilMs);
+        }
+
+        /** @throws RuntimeException if a field is missing or invalid */
+        static @Nullable Lease decode(@Nullable JsonObject json) {
+            return json == null
+                    ? null
+                    : new Lease(Long.parseUnsignedLong(json.getString("lease"), 16), json.getLong("untilMs"));
+        }
+    }
+
+    Handover(Registration.Shared shared, Registrations registrations) {
+        this.loop = shared.loop();
+        this.store = shared.store();
+        this.leases = Objects.requireNonNull(shared.leases());
+        this.registrations = registrations;
+    }
+
+    /**
+     * Makes a stop within this time a handover, and returns the end of the time. Replaces an earlier announcement. Fails if the store
+     * grants no lease, because the stop could then not keep the instances.
+     */
+    public Future<Instant> announce(Duration time) {
+        return loop.call(() -> {
+            if (time.toSeconds() < 1 || time.compareTo(MAX_TIME) > 0) {
+                throw new InvalidServiceException("the time of a handover has to be from 1s to 1h");
+            }
+            long untilMs = loop.currentTimeMillis() + time.toMillis();
+            long untilNanos = loop.nanoTime() + time.toNanos();
+            return loop.withTimeout(
+                            CALL_TIMEOUT_MS, store.grant(time.plusMillis(999).toSeconds()))
+                    .recover(cause -> Future.failedFuture(new RequestFailedException(
+                            RequestFailedException.Kind.UNAVAILABLE,
+                            "no handover is possible, because the store grants no lease (" + cause.getMessage()
+                                    + "): see 'rollcall doctor'")))
+                    .map(grant -> {
+                        replace(new Lease(grant.leaseId(), untilMs));
+                        endNanos = untilNanos;
+                        LOG.info("handover: a stop within {} s leaves the instances listed", time.toSeconds());
+                        return Instant.ofEpochMilli(untilMs);
+                    });
+        });
+    }
+
+    /** Withdraws the announcement, so that the next stop drains. */
+    public Future<Void> cancel() {
+        return loop.call(() -> {
+            replace(null);
+            return Future.succeededFuture();
+        });
+    }
+
+    private void replace(@Nullable Lease next) {
+        if (stopping) {
+            throw new RequestFailedException(RequestFailedException.Kind.CONFLICT, "the agent is stopping already");
+        }
+        if (announced != null) {
+            var unused = store.revoke(announced.id());
+        }
+        announced = next;
+    }
+
+    /** Returns whether the stop that begins is a handover. The first call decides. */
+    boolean beginStop() {
+        if (!stopping && announced != null && loop.nanoTime() - endNanos < 0) {
+            leases.handOver(announced.id());
+        }
+        stopping = true;
+        return inProgress() != null;
+    }
+
+    /** Returns what the next run has to know; null unless the agent stops with a handover. */
+    @Nullable
+    Lease inProgress() {
+        return leases.handoverLease() == 0 ? null : announced;
+    }
+
+    /** Moves the keys of all instances to the lease of the handover. */
+    Future<?> moveInstances() {
+        Instant until =
+                Instant.ofEpochMilli(Objects.requireNonNull(inProgress()).untilMs());
+        registrations.refreshStarted();
+        return Future.join(registrations.all().stream()
+                        .map(one -> one.awaitWritten(CALL_TIMEOUT_MS))
+                        .toList())
+                .onSuccess(moved ->
+                        LOG.info("handover: the instances stay listed until the next start, at most until {}", until))
+                .onFailure(cause ->
+                        LOG.warn("handover: some instances stay listed only for their TTL: {}", cause.getMessage()));
+    }
+
+    /** Sets whether this run has written its own {@link Presence}, without which the node would be failed for a moment. */
+    void awaitAgentRecord(BooleanSupplier written) {
+        agentRecordWritten = written;
+    }
+
+    /** Keeps the handover of the earlier run for {@link #complete}. */
+    void restore(@Nullable Lease earlier) {
+        inherited = earlier;
+    }
+
+    /** Revokes the lease of the earlier run, once this one has taken over all that it keeps. */
+    void complete() {
+        Lease earlier = inherited;
+        if (earlier == null || stopping || loop.currentTimeMillis() > earlier.untilMs()) {
+            return;
+        }
+        loop.after(TAKEOVER_POLL_MS, () -> {
+            if (agentRecordWritten.getAsBoolean()
+                    && registrations.all().stream().noneMatch(one -> one.state() == RegistrationState.WAITING)) {
+                loop.withTimeout(CALL_TIMEOUT_MS, store.revoke(earlier.id())).onFailure(cause -> complete());
+            } else {
+                complete();
+            }
+        });
+    }
+
+    static JsonObject mark(JsonObject record) {
+        return record.put(FIELD, true);
+    }
+
+    /** @param record null, or a valid instance record */
+    static boolean isMarked(KeyValue.@Nullable Pair record) {
+        return record != null && new JsonObject(record.value()).containsKey(FIELD);
+    }
+}
