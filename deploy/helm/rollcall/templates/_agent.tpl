@@ -41,7 +41,7 @@ With a "user", it needs a volume "rollcall-password" with the file "password".
   livenessProbe: { httpGet: { path: /livez, port: 2381 }, timeoutSeconds: 5, failureThreshold: 6 }
   lifecycle:
     preStop:
-      exec: { command: [/opt/rollcall/bin/rollcall, drain, --wait] }
+      exec: { command: [/opt/rollcall/bin/rollcall, drain, --wait, --until-restart] }
   resources:
     requests: { cpu: 20m, memory: 128Mi }
     limits: { memory: 256Mi } # the preStop hook needs about 90 MiB

@@ -47,6 +47,7 @@ import picocli.CommandLine.Model.OptionSpec;
             TemplateCommand.class,
             XdsCommand.class,
             ReloadCommand.class,
+            HandoverCommand.class,
             AgentsCommand.class,
             MembersCommand.class,
             MemberCommand.class,

@@ -2,6 +2,8 @@ package dev.rollcall.agent.cli;
 
 import static dev.rollcall.agent.cli.JsonResponse.text;
 
+import dev.rollcall.agent.base.Booleans;
+import dev.rollcall.net.text.PlainText;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
@@ -10,8 +12,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 @Command(
         name = "drain",
@@ -26,6 +30,7 @@ import picocli.CommandLine.Parameters;
             "         rollcall drain orders/orders-2 --reason 'new disk' --for 2h"
         })
 final class DrainCommand extends RemoteCommand {
+    private static final String UNTIL_RESTART = "ROLLCALL_DRAIN_UNTIL_RESTART";
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
     /** Longer than any reasonable drain delay. */
     private static final Duration WAIT_TIMEOUT = Duration.ofMinutes(10);
@@ -48,6 +53,16 @@ final class DrainCommand extends RemoteCommand {
     @Option(names = "--undo", description = "ends draining")
     private boolean undo;
 
+    @Option(
+            names = "--until-restart",
+            description =
+                    "also ends the drain when the agent restarts; for scripts that drain and then stop the host (default: $"
+                            + UNTIL_RESTART + ")")
+    private boolean untilRestart;
+
+    @Spec
+    private CommandSpec command = CommandSpec.create();
+
     @Mixin
     private OverrideOptions override = new OverrideOptions();
 
@@ -64,17 +79,32 @@ final class DrainCommand extends RemoteCommand {
         }
         JsonObject request = override.request(this).put("drain", !undo);
         InstanceName name = service == null ? null : InstanceName.parse(this, service, id);
+        if (untilRestart && (undo || override.isGiven() || (name != null && name.hasId()))) {
+            throw usage("--until-restart takes no ID, --undo, --reason, --for or --until");
+        }
         if (name != null && name.hasId()) {
             JsonObject instance = override(agentHttp(), name, request, wait);
             printResult(instance, InstanceTable.of(name.service(), List.of(instance)));
+            if (undo) {
+                warnIfStillDraining(name.service(), instance);
+            }
         } else if (endpoints().size() != 1) {
             throw usage("drain needs exactly one agent: set --endpoints");
         } else if (override.isGiven()) {
             overrideOwn(request);
         } else {
-            drainOwn();
+            drainOwn(untilRestart || (!undo && untilRestartByDefault()));
         }
         return 0;
+    }
+
+    private boolean untilRestartByDefault() {
+        String text = Commands.environment(command).getOrDefault(UNTIL_RESTART, "");
+        Boolean value = Booleans.parseSetting(text.isBlank() ? "false" : text);
+        if (value == null) {
+            throw usage(UNTIL_RESTART + ": '" + text + "' has to be true or false");
+        }
+        return value;
     }
 
     private static JsonObject override(AgentHttp http, InstanceName name, JsonObject request, boolean wait) {
@@ -109,6 +139,9 @@ final class DrainCommand extends RemoteCommand {
             }
         }
         printResult(new JsonObject().put("services", new JsonArray(drained)), InstanceTable.of("", drained));
+        if (undo) {
+            warnOfRemainingDrains(drained);
+        }
     }
 
     private String elsewhere() {
@@ -117,13 +150,16 @@ final class DrainCommand extends RemoteCommand {
                 + " lists the IDs)";
     }
 
-    private void drainOwn() {
+    private void drainOwn(boolean endsWithAgent) {
         JsonObject request = new JsonObject();
         if (service != null) {
             request.put("service", service);
         }
         if (undo) {
             request.put("undo", true);
+        }
+        if (endsWithAgent) {
+            request.put("untilRestart", true);
         }
         String body;
         try {
@@ -134,6 +170,13 @@ final class DrainCommand extends RemoteCommand {
                             "services",
                             wait ? WAIT_TIMEOUT : TIMEOUT);
         } catch (CommandException e) {
+            if (endsWithAgent && e.httpStatus() == 400) {
+                // The caller is about to stop its service, so a drain that lasts is better than none.
+                err().println(
+                                "rollcall: this agent is older than 0.3.0, so the drain may outlast its restart: end it with 'rollcall drain --undo'");
+                drainOwn(false);
+                return;
+            }
             throw e.httpStatus() == 404 && service != null ? new CommandException(e.line() + elsewhere()) : e;
         }
         List<JsonObject> instances = JsonResponse.list(new JsonObject(body), "services");
@@ -144,16 +187,39 @@ final class DrainCommand extends RemoteCommand {
         out().println(json() ? body : String.join("\n", table.lines()));
         out().flush();
         if (undo) {
-            instances.forEach(this::warnIfStillDraining);
+            warnOfRemainingDrains(instances);
         }
     }
 
     /** A script that restarts a service and calls {@code --undo} must not end the drain that an operator has set. */
-    private void warnIfStillDraining(JsonObject instance) {
-        InstanceName name = new InstanceName(text(instance, "service"), text(instance, "id"));
-        if (text(instance, "status").equals("draining") && (service == null || service.equals(name.service()))) {
-            err().println("rollcall: " + name + " is still draining, because of an override or maintenance mode:"
-                    + " rollcall drain " + name + " --undo");
+    private void warnOfRemainingDrains(List<JsonObject> own) {
+        List<JsonObject> undone = own.stream()
+                .filter(instance -> service == null || service.equals(text(instance, "service")))
+                .toList();
+        undone.forEach(instance -> warnIfStillDraining(text(instance, "service"), instance));
+        String name = service;
+        if (name == null) {
+            return;
+        }
+        List<String> ids = undone.stream().map(instance -> text(instance, "id")).toList();
+        try {
+            JsonResponse.list(
+                            new JsonObject(agentHttp().get("/v1/services/" + name + "?all=true", "instances")),
+                            "instances")
+                    .stream()
+                    .filter(instance -> !ids.contains(text(instance, "id")))
+                    .forEach(instance -> warnIfStillDraining(name, instance));
+        } catch (CommandException e) {
+            err().println("rollcall: cannot tell whether instances at other agents stay drained: "
+                    + PlainText.escape(e.line()));
+        }
+    }
+
+    private void warnIfStillDraining(String serviceName, JsonObject instance) {
+        InstanceName name = new InstanceName(serviceName, text(instance, "id"));
+        if (text(instance, "status").equals("draining")) {
+            err().println("rollcall: " + name + " is still draining: rollcall drain " + name
+                    + " --undo, or end the maintenance mode of its agent");
         }
     }
 }

@@ -131,7 +131,8 @@ public final class EtcdKeyValue implements KeyValue {
         LeaseTimeToLiveRequest request =
                 LeaseTimeToLiveRequest.newBuilder().setID(leaseId).build();
         return translated(client.call(EtcdMethod.LEASE_TIME_TO_LIVE, request, LeaseTimeToLiveResponse.parser())
-                .map(lease -> lease.getTTL() >= 0));
+                // The leader reports 0 for an expired lease until it has applied the revocation.
+                .map(lease -> lease.getTTL() > 0));
     }
 
     @Override

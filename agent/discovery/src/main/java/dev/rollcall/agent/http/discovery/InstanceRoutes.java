@@ -259,7 +259,7 @@ public final class InstanceRoutes {
                         context::fail);
     }
 
-    private static void fail(RoutingContext context) {
+    static void fail(RoutingContext context) {
         if (!ChangeFailures.respond(context, Problem::send)) {
             RequestFailures.respond(context, MAX_BODY_BYTES, Problem::send);
         }

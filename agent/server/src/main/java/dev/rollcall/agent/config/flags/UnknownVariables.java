@@ -19,6 +19,7 @@ final class UnknownVariables {
     private static final List<String> OTHERS = List.of(
             "JAVA_OPTS",
             "CHECK_RUN",
+            "DRAIN_UNTIL_RESTART",
             "ENDPOINTS",
             "CACERT",
             "CERT",

@@ -1,0 +1,61 @@
+package dev.rollcall.agent.cli;
+
+import dev.rollcall.net.text.PlainText;
+import io.vertx.core.json.JsonObject;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+@Command(
+        name = "handover",
+        description = {
+            "Prepares a restart of an agent that costs its services no request.",
+            "The next orderly stop within the time drains nothing. The instances stay listed until the next start takes them"
+                    + " over; without one, they expire at the end of the time."
+        },
+        footer = {"", "Example: rollcall handover && systemctl restart rollcall"})
+final class HandoverCommand extends RemoteCommand {
+    private static final Duration TIMEOUT = Duration.ofSeconds(15);
+
+    @Option(
+            names = "--for",
+            paramLabel = "DURATION",
+            description = "the time for both the stop and the start, from 1s to 1h (default: 60s)")
+    private @Nullable String duration;
+
+    @Option(names = "--undo", description = "lets the next stop drain again")
+    private boolean undo;
+
+    @Override
+    public Integer call() {
+        if (endpoints().size() != 1) {
+            throw usage("handover needs exactly one agent: set --endpoints");
+        }
+        if (undo && duration != null) {
+            throw usage("--undo takes no --for");
+        }
+        JsonObject request = duration != null ? JsonObject.of("for", duration) : JsonObject.of("undo", undo);
+        JsonObject result;
+        try {
+            result = new JsonObject(agentHttp().post("/v1/agent/handover", request.encode(), "agent", TIMEOUT));
+        } catch (CommandException e) {
+            throw switch (e.httpStatus()) {
+                case 400 -> usage(e.line());
+                case 404 ->
+                    new CommandException(
+                            "this agent is older than 0.3.0 and has no handover: its stop drains its services");
+                default -> e;
+            };
+        }
+        String agent = result.getString("agent");
+        printResult(
+                result,
+                PlainText.escape(
+                        undo
+                                ? "the next stop of " + agent + " drains its instances"
+                                : "stop and start " + agent + " before " + result.getString("until")
+                                        + ": its instances stay listed until then"));
+        return 0;
+    }
+}
