@@ -5,8 +5,10 @@ import io.vertx.core.Future;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -20,10 +22,15 @@ import org.slf4j.LoggerFactory;
 final class ResolvedHosts {
     private static final Logger LOG = LoggerFactory.getLogger(ResolvedHosts.class);
 
+    /** All services share the four threads of the resolver, which a slow name server blocks. */
+    private static final int MAX_RUNNING = 3;
+
     private final String service;
     private final Function<String, Future<List<InetAddress>>> resolver;
     private final Runnable onChange;
     private final Map<String, Host> hosts = new HashMap<>();
+    private final Set<String> waiting = new LinkedHashSet<>();
+    private int lookups;
 
     private static final class Host {
         private @Nullable InetAddress address;
@@ -48,6 +55,7 @@ final class ResolvedHosts {
             }
         }
         hosts.keySet().retainAll(names);
+        waiting.retainAll(names);
         for (String name : names) {
             Host host = new Host();
             if (hosts.putIfAbsent(name, host) == null) {
@@ -79,6 +87,11 @@ final class ResolvedHosts {
         if (host.running) {
             return;
         }
+        if (lookups == MAX_RUNNING) {
+            waiting.add(name);
+            return;
+        }
+        lookups++;
         host.running = true;
         resolver.apply(name).onComplete(found -> {
             boolean changed = !host.tried;
@@ -97,6 +110,11 @@ final class ResolvedHosts {
                 changed = true;
             }
             host.failing = found.failed();
+            lookups--;
+            waiting.stream().findFirst().ifPresent(next -> {
+                waiting.remove(next);
+                lookUp(next, Objects.requireNonNull(hosts.get(next)));
+            });
             if (changed) {
                 onChange.run();
             }

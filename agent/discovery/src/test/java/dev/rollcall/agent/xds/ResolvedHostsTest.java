@@ -13,6 +13,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ResolvedHostsTest {
@@ -26,6 +27,21 @@ class ResolvedHostsTest {
                 return lookup.future();
             },
             changes::incrementAndGet);
+
+    @Test
+    void serviceWithManyNamesLeavesThreadsOfTheResolverToOthers() {
+        hosts.follow(IntStream.range(0, 100)
+                .mapToObj(i -> Instance.builder("db", "d" + i, new AgentIdentity("a", 1))
+                        .address("db" + i + ".example", 80)
+                        .build())
+                .toList());
+        for (int i = 0; i < 100; i++) {
+            assertTrue(hosts.isPending() && lookups.size() <= 3);
+            lookups.remove().complete(List.of(InetAddress.getLoopbackAddress()));
+        }
+        assertEquals(100, changes.get());
+        assertEquals(0, lookups.size());
+    }
 
     @Test
     void nameKeepsItsAddressUntilTheRecordsLackIt() throws IOException {
