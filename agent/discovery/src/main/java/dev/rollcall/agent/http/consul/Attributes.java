@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.consul;
 
+import dev.rollcall.registry.dns.DerivedLabel;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -46,6 +47,12 @@ record Attributes(JsonObject json) {
 
     String text(String key, String defaultValue) {
         return json.getValue(key) instanceof String text && !text.isEmpty() ? text : defaultValue;
+    }
+
+    /** Returns the name that a service was registered with. Only the key of a record is proof, so another service's name is ignored. */
+    String name(String service) {
+        String claimed = text(NAME, service);
+        return claimed.equals(service) || DerivedLabel.of(claimed).equals(service) ? claimed : service;
     }
 
     /** Returns the named ports, with the types that clients expect. */

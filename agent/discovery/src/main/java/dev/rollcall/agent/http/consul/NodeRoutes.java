@@ -17,7 +17,9 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -90,11 +92,21 @@ final class NodeRoutes {
     }
 
     void node(RoutingContext context) {
+        // A record of another service can claim the same node and id, and must not replace this one in the object.
+        Set<String> ids = ConcurrentHashMap.newKeySet();
+        Function<ServiceEntry, String> key = entry -> {
+            String id = entry.id();
+            while (!ids.add(id)) {
+                id += "/" + entry.instance().service() + "/" + entry.instance().id();
+            }
+            return id;
+        };
         servicesOfNode(
                 context,
                 "null",
                 "{",
-                entry -> Json.encode(entry.id()) + ":" + entry.serviceJson().encode(),
+                entry -> Json.encode(key.apply(entry)) + ":"
+                        + entry.serviceJson().encode(),
                 "}");
     }
 

@@ -28,7 +28,7 @@ record ServiceEntry(Instance instance, Attributes attributes, Node node, long in
     }
 
     String name() {
-        return attributes.text(Attributes.NAME, instance.service());
+        return attributes.name(instance.service());
     }
 
     String id() {
@@ -136,16 +136,23 @@ record ServiceEntry(Instance instance, Attributes attributes, Node node, long in
                         new JsonObject().put("Region", region).put("Zone", instance.zone()));
     }
 
+    /** Copies only the validated fields: Go clients read names in any case, and reject a whole list for one wrong type, even for 1.0. */
     private JsonObject taggedAddresses() {
-        return attributes.object(Attributes.TAGGED_ADDRESSES, new JsonObject());
+        JsonObject stored = attributes.object(Attributes.TAGGED_ADDRESSES, new JsonObject());
+        JsonObject addresses = new JsonObject();
+        for (String tag : stored.fieldNames()) {
+            JsonObject one = stored.getJsonObject(tag);
+            addresses.put(
+                    tag, JsonObject.of("Address", one.getString("Address", ""), "Port", one.getInteger("Port", 0)));
+        }
+        return addresses;
     }
 
     private JsonObject weights() {
-        return attributes.object(
-                Attributes.WEIGHTS,
-                new JsonObject()
-                        .put("Passing", Math.max(1, Math.round(instance.weight() / (float) WEIGHT_UNIT)))
-                        .put("Warning", 1));
+        JsonObject stored = attributes.object(Attributes.WEIGHTS, new JsonObject());
+        int derived = Math.max(1, Math.round(instance.weight() / (float) WEIGHT_UNIT));
+        return JsonObject.of(
+                "Passing", stored.getInteger("Passing", derived), "Warning", stored.getInteger("Warning", 1));
     }
 
     private JsonObject meta() {

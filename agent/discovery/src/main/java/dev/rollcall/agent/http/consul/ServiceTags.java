@@ -35,7 +35,7 @@ final class ServiceTags {
     static SortedMap<String, SortedSet<String>> of(List<Instance> instances) {
         SortedMap<String, SortedSet<String>> tags = new TreeMap<>();
         for (Instance instance : instances) {
-            String name = Attributes.parse(instance.details().consul()).text(Attributes.NAME, instance.service());
+            String name = Attributes.parse(instance.details().consul()).name(instance.service());
             tags.computeIfAbsent(name, ignored -> new TreeSet<>()).addAll(instance.tags());
         }
         return tags;

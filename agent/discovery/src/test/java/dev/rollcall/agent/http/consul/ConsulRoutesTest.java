@@ -28,6 +28,38 @@ class ConsulRoutesTest {
     }
 
     @Test
+    void recordCanNeitherClaimAnotherNameNorBreakTheTypesOfAList() {
+        agent.put("orders", "o1", Status.PASSING, "v1");
+        String claims = """
+        {"name":"orders","weights":{"Passing":2.0,"warning":"x"},"taggedAddresses":{"a":{"Port":100.0,"address":7}}}""";
+        agent.put(ConsulFixture.instance("shop", "s1", Status.PASSING, List.of("other"), Map.of())
+                .withDetails(new InstanceDetails("", List.of(), claims)));
+
+        JsonObject services = agent.get("/v1/catalog/services").body().toJsonObject();
+        assertEquals(JsonArray.of("v1"), services.getJsonArray("orders"));
+        JsonObject shop = agent.get("/v1/catalog/node/n2")
+                .body()
+                .toJsonObject()
+                .getJsonObject("Services")
+                .getJsonObject("s1");
+        assertEquals("shop", shop.getString("Service"));
+        assertEquals(
+                "{\"Passing\":2,\"Warning\":1}", shop.getJsonObject("Weights").encode());
+        assertEquals(
+                "{\"a\":{\"Address\":\"\",\"Port\":100}}",
+                shop.getJsonObject("TaggedAddresses").encode());
+    }
+
+    @Test
+    void recordThatClaimsTheIdOfAnotherServiceDoesNotHideIt() {
+        agent.put("orders", "o1", Status.PASSING);
+        agent.put("shop", "o1", Status.PASSING);
+        JsonObject services =
+                agent.get("/v1/catalog/node/n2").body().toJsonObject().getJsonObject("Services");
+        assertEquals(2, services.size());
+    }
+
+    @Test
     void returnsNodeServiceAndChecks() {
         agent.put(ConsulFixture.instance("orders", "o1", Status.PASSING, List.of("v1"), Map.of("k", "v"))
                 .withDetails(new InstanceDetails(
