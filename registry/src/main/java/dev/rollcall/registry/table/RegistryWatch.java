@@ -82,7 +82,7 @@ final class RegistryWatch implements KeyMirror.Listener<Change> {
                             }
                             if (closed) {
                                 read.fail("the watch has ended");
-                            } else if (page.more() && next.compareTo(from) > 0) {
+                            } else if (page.more() && !page.pairs().isEmpty()) {
                                 readNames(next, read);
                             } else {
                                 read.complete();

@@ -21,9 +21,34 @@ import java.util.List;
 final class KeyValueMessages {
     private KeyValueMessages() {}
 
+    /**
+     * Decodes a key without loss, because keys are compared and pages continue after them. If it is not UTF-8, each byte above 127 becomes
+     * an unpaired surrogate, which no valid key decodes to.
+     */
+    private static String keyText(ByteString key) {
+        if (key.isValidUtf8()) {
+            return key.toStringUtf8();
+        }
+        StringBuilder text = new StringBuilder(key.size());
+        key.forEach(next -> text.append((char) (next >= 0 ? next : Character.MIN_LOW_SURROGATE + (next & 0xff))));
+        return text.toString();
+    }
+
+    /** Reverses {@link #keyText}. */
+    private static ByteString keyBytes(String key) {
+        if (!key.chars().allMatch(next -> next < 0x80 || (next & 0xff80) == Character.MIN_LOW_SURROGATE + 0x80)) {
+            return ByteString.copyFromUtf8(key);
+        }
+        byte[] bytes = new byte[key.length()];
+        for (int i = 0; i < bytes.length; i++) {
+            bytes[i] = (byte) key.charAt(i);
+        }
+        return ByteString.copyFrom(bytes);
+    }
+
     static KeyValue.Pair pair(dev.rollcall.storage.api.KeyValue kv) {
         return new KeyValue.Pair(
-                kv.getKey().toStringUtf8(),
+                keyText(kv.getKey()),
                 kv.getValue().toStringUtf8(),
                 kv.getCreateRevision(),
                 kv.getModRevision(),
@@ -43,7 +68,7 @@ final class KeyValueMessages {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         for (KeyValue.Compare compare : compares) {
             txn.addCompare(Compare.newBuilder()
-                    .setKey(ByteString.copyFromUtf8(compare.key()))
+                    .setKey(keyBytes(compare.key()))
                     .setTarget(Compare.CompareTarget.MOD)
                     .setResult(Compare.CompareResult.EQUAL)
                     .setModRevision(compare.modRevision()));
@@ -68,8 +93,8 @@ final class KeyValueMessages {
 
     static RangeRequest range(KeyValue.Range range) {
         return RangeRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8(range.from()))
-                .setRangeEnd(ByteString.copyFromUtf8(range.to()))
+                .setKey(keyBytes(range.from()))
+                .setRangeEnd(keyBytes(range.to()))
                 .setLimit(range.limit())
                 .setKeysOnly(range.keysOnly())
                 .setRevision(range.revision())
@@ -94,15 +119,14 @@ final class KeyValueMessages {
         if (op instanceof KeyValue.Put put) {
             boolean sameLease = put.lease() == KeyValue.Put.SAME_LEASE;
             request.setRequestPut(PutRequest.newBuilder()
-                    .setKey(ByteString.copyFromUtf8(put.key()))
+                    .setKey(keyBytes(put.key()))
                     .setValue(ByteString.copyFromUtf8(put.value()))
                     .setIgnoreLease(sameLease)
                     .setLease(sameLease ? 0 : put.lease()));
         } else if (op instanceof KeyValue.Delete delete) {
-            request.setRequestDeleteRange(
-                    DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(delete.key())));
+            request.setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(keyBytes(delete.key())));
         } else if (op instanceof KeyValue.Get get) {
-            request.setRequestRange(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(get.key())));
+            request.setRequestRange(RangeRequest.newBuilder().setKey(keyBytes(get.key())));
         }
         return request.build();
     }

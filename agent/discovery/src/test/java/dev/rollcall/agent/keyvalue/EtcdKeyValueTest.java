@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
@@ -21,13 +22,16 @@ import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValueException;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.PutRequest;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -79,6 +83,27 @@ class EtcdKeyValueTest {
                 store.txn(List.of(new KeyValue.Compare("k", 2)), List.of(new KeyValue.Delete("k")), List.of()));
         assertTrue(deleted.succeeded());
         assertEquals(3, deleted.revision());
+    }
+
+    @Test
+    void keysThatAreNotUtf8StayDistinctAndCanBeginAPage() {
+        List<String> keys = List.of("61c3a4", "6180", "61fe", "61ff", "61ff00", "61f09f9280", "61edb280", "62");
+        for (String key : keys) {
+            PutRequest put =
+                    PutRequest.newBuilder().setKey(ByteString.fromHex(key)).build();
+            ServerFixture.await(upstream.unary(EtcdMethod.PUT, put.toByteArray(), CallContext.INTERNAL));
+        }
+        Set<String> read = new HashSet<>();
+        String from = "a";
+        for (int i = 0; i < keys.size(); i++) {
+            String key = ServerFixture.await(store.range(new KeyValue.Range(from, "c", 1, true, 0, false)))
+                    .pairs()
+                    .get(0)
+                    .key();
+            assertTrue(read.add(key), key);
+            from = key + '\0';
+        }
+        assertTrue(read.containsAll(List.of("aä", "b")));
     }
 
     @Test
