@@ -54,6 +54,7 @@ public final class EndpointTable implements Lookup {
     private final UpdateNotifier topics;
     private final ClientUses uses;
     private final OmissionWatch omissions;
+    private final TakenAddresses takenAddresses;
     private final HeldServices.Table parts;
     private final AtomicInteger firstLookups = new AtomicInteger();
     private final Promise<Void> ready = Promise.promise();
@@ -105,6 +106,7 @@ public final class EndpointTable implements Lookup {
         this.parts = new HeldServices.Table(loop, store, model, new Events());
         this.scope = new TableScope(parts, topics, null);
         this.omissions = new OmissionWatch(loop, model, () -> scope.relist());
+        this.takenAddresses = new TakenAddresses(parts, protection, () -> publish(model.applyProtection(), false));
     }
 
     private @Nullable ServiceView heldView(String topic) {
@@ -161,6 +163,7 @@ public final class EndpointTable implements Lookup {
             closed = true;
             scope.close();
             omissions.close();
+            takenAddresses.close();
             if (probes != null) {
                 probes.close();
             }
@@ -270,9 +273,15 @@ public final class EndpointTable implements Lookup {
                 || (!snapshot.holdsAll() && scope.hasCountedInstances());
     }
 
-    /** Returns the number of stored instances of up to 8 KiB. Larger ones give way to them. Thread-safe. */
+    /** Returns the number of stored instances of up to 8 KiB. Thread-safe. */
     public int ordinaryInstances() {
         return model.ordinaryInstances();
+    }
+
+    /** Whether the table is nearly full, and a larger service would give way to this one. Thread-safe. */
+    @API(status = API.Status.INTERNAL)
+    public boolean makesRoomFor(String service) {
+        return model.makesRoomFor(service);
     }
 
     /** Returns the memory of the {@link #ordinaryInstances}. Thread-safe. */
@@ -402,7 +411,7 @@ public final class EndpointTable implements Lookup {
 
     /**
      * Removes the suspects of a service from the tables of all agents. Returns their number in this table, once the
-     * store has recorded it. Fails if the store is unavailable.
+     * store has recorded it. Writes nothing for a name without instances and history. Fails if the store is unavailable.
      */
     public Future<Integer> confirmLosses(String service) {
         return confirmLosses(service, "", store);
@@ -415,8 +424,12 @@ public final class EndpointTable implements Lookup {
      */
     public Future<Integer> confirmLosses(String service, String user, KeyValue writer) {
         return loop.call(() -> {
-            int suspects = model.snapshot().service(service).suspects();
-            return LossConfirmation.write(loop, writer, service, user)
+            ServiceView view = model.snapshot().service(service);
+            Future<Boolean> known = view.instances().isEmpty()
+                    ? LossConfirmation.isKnown(loop, store, service)
+                    : Future.succeededFuture(true);
+            return known.compose(exists ->
+                            exists ? LossConfirmation.write(loop, writer, service, user) : Future.succeededFuture(0L))
                     .compose(revision -> {
                         if (snapshot().holdsAll()) {
                             return awaitRevision(revision, CONFIRM_TIMEOUT_MS);
@@ -424,7 +437,7 @@ public final class EndpointTable implements Lookup {
                         parts.events().lossesConfirmed(service);
                         return Future.succeededFuture();
                     })
-                    .map(suspects);
+                    .map(view.suspects());
         });
     }
 
@@ -445,7 +458,7 @@ public final class EndpointTable implements Lookup {
                         .map(Instance::id)
                         .collect(Collectors.toSet());
                 lost.forEach((instance, ageMs) -> {
-                    if (!returned.contains(instance.id()) && model.hasRoomForLoss(instance)) {
+                    if (!returned.contains(instance.id()) && model.makeRoomForLoss(instance)) {
                         protection.lost(instance, nowMs - ageMs);
                     }
                 });
@@ -458,8 +471,10 @@ public final class EndpointTable implements Lookup {
 
     /** Handles new suspects, and checks once a second whether the time of a loss is over. */
     private void followLosses() {
-        if (probes != null) {
-            protection.takeAdded().forEach(probes::add);
+        if (probes != null && !closed) {
+            List<Instance> added = protection.takeAdded();
+            added.forEach(probes::add);
+            takenAddresses.follow(!added.isEmpty());
         }
         if (!expiryScheduled && !closed && !protection.isIdle()) {
             expiryScheduled = true;

@@ -9,12 +9,12 @@ import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -223,20 +223,28 @@ final class HeldServices implements Currency {
         refreshSoon();
     }
 
-    /** Drops services without instances first, then the least recently used ones. */
+    /**
+     * Drops services without instances first, then one that fills most of the table, then the least recently used ones. Those that can be
+     * dropped keep an eighth of the table, because a larger service gives way to them.
+     */
     private void makeRoom(Held except) {
         while (services.size() > MAX_SERVICES + 1
                 || model.isNearLimit(model.bytes() + (long) services.size() * FEED_BYTES)) {
-            Optional<Held> unused = services.values().stream()
+            List<Held> unused = services.values().stream()
                     .filter(held -> held != except
                             && held.isDroppable()
                             && held.loaded.future().succeeded())
-                    .min(Comparator.comparing((Held held) -> !held.empty)
-                            .thenComparing(held -> uses.lastMs(held.name)));
-            if (unused.isEmpty()) {
+                    .toList();
+            long bytes = unused.stream()
+                    .mapToLong(held -> FEED_BYTES + model.bytesOf(held.name))
+                    .sum();
+            if (unused.isEmpty() || (services.size() <= MAX_SERVICES + 1 && bytes <= model.maxBytes() / 8)) {
                 return;
             }
-            drop(unused.get(), "there is no room");
+            Comparator<Held> order = Comparator.comparing((Held held) -> !held.empty)
+                    .thenComparing(held -> model.bytesOf(held.name) <= model.maxBytes() / 2)
+                    .thenComparing(held -> uses.lastMs(held.name));
+            drop(Collections.min(unused, order), "there is no room");
         }
     }
 

@@ -23,6 +23,22 @@ final class LossConfirmation {
 
     private LossConfirmation() {}
 
+    /**
+     * Whether a service has instances or a history in the store. Other agents can then have suspects that this one has never seen. True
+     * if the store does not tell.
+     */
+    static Future<Boolean> isKnown(EventLoopExecutor loop, KeyValue store, String service) {
+        Future<Boolean> known = hasKeys(store, InstanceRecord.INSTANCES + service)
+                .compose(found -> found ? Future.succeededFuture(true) : hasKeys(store, "rollcall/history/" + service));
+        return loop.withTimeout(CALL_TIMEOUT_MS, known.otherwise(true));
+    }
+
+    private static Future<Boolean> hasKeys(KeyValue store, String parent) {
+        // '0' follows '/'.
+        return store.range(new KeyValue.Range(parent + "/", parent + "0", 1, true, 0, false))
+                .map(page -> !page.pairs().isEmpty());
+    }
+
     /** Writes the key and returns its revision. */
     static Future<Long> write(EventLoopExecutor loop, KeyValue store, String service, String user) {
         JsonObject json = JsonObject.of(

@@ -2,6 +2,7 @@ package dev.rollcall.registry.table;
 
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceShares;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.table.ServiceLosses.Loss;
 import java.util.ArrayList;
@@ -11,6 +12,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,6 +44,7 @@ final class MassLossProtection {
     private final Map<String, Set<Loss>> lossesByAddress = new HashMap<>();
 
     private final StoredAddresses stored = new StoredAddresses();
+    private final ServiceShares shares = new ServiceShares();
 
     private final Set<String> changed = new HashSet<>();
     private List<Instance> added = new ArrayList<>();
@@ -60,6 +64,27 @@ final class MassLossProtection {
     /** Returns the memory of the lost instances. */
     long bytes() {
         return bytes;
+    }
+
+    boolean hasSuspects() {
+        return services.values().stream().anyMatch(lost -> lost.suspects() > 0);
+    }
+
+    /** Whether a lost instance has a record again. */
+    boolean isStored(Instance lost) {
+        return stored.contains(lost);
+    }
+
+    /** Removes the oldest losses of a larger service until another one has enough room. Returns false if there is no larger one. */
+    boolean giveWay(String service, long neededBytes, BooleanSupplier isEnough) {
+        while (!isEnough.getAsBoolean()) {
+            ServiceLosses larger = services.get(shares.givingWayTo(service, neededBytes));
+            if (larger == null) {
+                return false;
+            }
+            remove(larger.byId.values().iterator().next(), false);
+        }
+        return true;
     }
 
     /** Returns the suspects of a service. */
@@ -98,7 +123,7 @@ final class MassLossProtection {
      * has to follow.
      */
     void lost(Instance instance, long nowMs) {
-        if (losses >= maxLosses) {
+        if (!giveWay(instance.service(), 0, () -> losses < maxLosses)) {
             if (maxLosses > 0) {
                 LOG.warn(
                         "{}/{} lost its lease and is removed: the limit of {} lost instances is reached",
@@ -113,6 +138,7 @@ final class MassLossProtection {
         if (lost.byId.putIfAbsent(instance.id(), loss) == null) {
             losses++;
             bytes += loss.bytes;
+            shares.add(instance.service(), loss.bytes);
             Set<Loss> neighbours =
                     lossesByAddress.computeIfAbsent(instance.hostPort(), ignored -> new LinkedHashSet<>());
             List<Instance> remaining = stored.at(instance, Loss.MAX_NEIGHBOURS);
@@ -196,6 +222,16 @@ final class MassLossProtection {
         returned.forEach(loss -> remove(loss, true));
     }
 
+    /** A service that the table does not hold has this {@code host:port}. Returns whether lost instances remain there. */
+    boolean addressTaken(String address, Predicate<Instance> isGone, long nowMs) {
+        for (Loss loss : List.copyOf(lossesByAddress.getOrDefault(address, Set.of()))) {
+            if (isGone.test(loss.instance)) {
+                displace(loss, nowMs);
+            }
+        }
+        return lossesByAddress.containsKey(address);
+    }
+
     /** The loss still counts for its service, so that the order of events does not change which others are suspects. */
     private void displace(Loss loss, long nowMs) {
         loss.displaced = true;
@@ -272,6 +308,7 @@ final class MassLossProtection {
         }
         losses--;
         bytes -= loss.bytes;
+        shares.add(service, -loss.bytes);
         withdraw(loss, returned);
         if (lost.byId.isEmpty()) {
             services.remove(service);

@@ -35,6 +35,11 @@ final class StoredAddresses {
         return found;
     }
 
+    /** Whether an instance with this name is stored at this address. */
+    boolean contains(Instance instance) {
+        return instances.contains(instance);
+    }
+
     void add(Instance instance) {
         instances.remove(instance);
         instances.add(instance);

@@ -3,6 +3,7 @@ package dev.rollcall.registry.table;
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceShares;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.table.RecordReader.InstanceName;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,6 +47,8 @@ final class TableModel {
     private volatile long bytes;
     private volatile long ordinaryBytes;
     private volatile int ordinaryInstances;
+    /** Null unless the table is nearly full. */
+    private volatile ServiceShares.@Nullable Largest largest;
     /** Changed instances in the lists of single services that are being read. */
     private long loadingBytes;
 
@@ -74,6 +78,11 @@ final class TableModel {
         return bytes;
     }
 
+    /** Returns the memory that the stored instances of a service would take if they shared no texts. */
+    long bytesOf(String service) {
+        return space.shares().of(service);
+    }
+
     /** Returns how often an invalid record was read. Thread-safe. */
     long ignoredRecords() {
         return records.ignored();
@@ -93,11 +102,26 @@ final class TableModel {
         return maxBytes + maxBytes / 4 - space.bytes() - protection.bytes();
     }
 
-    /** Whether there is memory to keep an instance that has lost its record. Large ones get a quarter of it. */
-    boolean hasRoomForLoss(Instance instance) {
+    /** Whether the table is nearly full, and another service would give way to this one. Thread-safe. */
+    boolean makesRoomFor(String service) {
+        ServiceShares.Largest other = largest;
+        return other != null && !other.includes(service);
+    }
+
+    /** Takes back the memory that the lost instances of a larger service have borrowed from the stored ones. */
+    private void reclaim(String service, long neededBytes) {
+        protection.giveWay(
+                service,
+                space.shares().of(service) + neededBytes,
+                () -> neededBytes <= spareBytes() || protection.bytes() <= maxBytes / 4);
+    }
+
+    /** Finds memory to keep an instance that has lost its record, or returns false. Large ones get a quarter of it. */
+    boolean makeRoomForLoss(Instance instance) {
         long size = instance.heapBytes();
         long limit = size > TableSpace.LARGE_BYTES ? maxBytes / 4 : maxBytes;
-        boolean fits = size <= spareBytes() && protection.bytes() + size <= limit;
+        boolean fits = protection.giveWay(
+                instance.service(), size, () -> size <= spareBytes() && protection.bytes() + size <= limit);
         if (!fits && protection.bytes() > 0) {
             LOG.warn(
                     "{}/{} is removed without protection: lost instances take {} bytes, and have no more room",
@@ -210,14 +234,13 @@ final class TableModel {
             }
             Instance known = equalStored(decoded);
             long size = known == null ? listedSpace.sizeOf(decoded) : 0;
-            long pending = service == null ? changedBytes : loadingBytes;
-            if (size > 0 && pending + size > spareBytes() && listedSpace.bytes() + size <= maxBytes) {
+            if (size > 0 && !fitsBesideContent(decoded.service(), size) && listedSpace.bytes() + size <= maxBytes) {
                 // It fits into the next list, when the current content is gone.
                 listedSpace.omit(decoded, 0);
                 return false;
             }
             Instance instance = known == null ? listedSpace.share(space.share(decoded)) : known;
-            if (!listedSpace.add(instance, maxBytes, this::remove)) {
+            if (!listedSpace.add(instance, maxBytes, this::instancesOf, this::remove)) {
                 return false;
             }
             changed(size);
@@ -228,10 +251,19 @@ final class TableModel {
             return true;
         }
 
+        /** The largest service of a long list leaves the last eighth of the spare memory to the others. */
+        private boolean fitsBesideContent(String name, long size) {
+            long needed = size + (service == null ? changedBytes : loadingBytes);
+            reclaim(name, needed);
+            long reserve = spareBytes() / 8;
+            return needed <= spareBytes() - reserve
+                    || (needed <= spareBytes() && (changedBytes <= reserve || !listedSpace.isLargest(name)));
+        }
+
         private void remove(Instance displaced) {
             instancesOf(displaced.service()).remove(displaced.id());
             withoutLease.remove(displaced);
-            changed(equalStored(displaced) == null ? -displaced.heapBytes() : 0);
+            changed(equalStored(displaced) == null ? -listedSpace.sizeOf(displaced) : 0);
         }
 
         private SortedMap<String, Instance> instancesOf(String service) {
@@ -378,7 +410,7 @@ final class TableModel {
 
     /** @param deleted whether the record is gone from the store, and not only from this table */
     private void removed(Instance last, boolean deleted) {
-        losses.deleted(last, deleted && hasRoomForLoss(last));
+        losses.deleted(last, deleted && last.isEndpoint() && makeRoomForLoss(last));
     }
 
     /**
@@ -438,13 +470,18 @@ final class TableModel {
 
     private void register(Instance instance, boolean hasLease, Map<String, SortedMap<String, Instance>> touched) {
         losses.written(instance, hasLease);
-        boolean added = space.add(instance, storedLimit(), displaced -> {
-            touched.computeIfAbsent(displaced.service(), this::storedInstances).remove(displaced.id());
+        Function<String, SortedMap<String, Instance>> held =
+                name -> touched.computeIfAbsent(name, this::storedInstances);
+        if (protection.bytes() > 0) {
+            reclaim(instance.service(), space.sizeOf(instance));
+        }
+        boolean added = space.add(instance, storedLimit(), held, displaced -> {
+            held.apply(displaced.service()).remove(displaced.id());
             protection.unregistered(displaced);
             removed(displaced, false);
         });
         if (added) {
-            touched.computeIfAbsent(instance.service(), this::storedInstances).put(instance.id(), instance);
+            held.apply(instance.service()).put(instance.id(), instance);
         } else {
             protection.unregistered(instance);
             removed(instance, false);
@@ -514,6 +551,7 @@ final class TableModel {
         bytes = space.bytes() + protection.bytes();
         ordinaryBytes = space.ordinaryBytes();
         ordinaryInstances = space.ordinaryInstances();
+        largest = isNearLimit(space.bytes()) ? space.shares().largest() : null;
         snapshot = views.snapshot(revision, space.omissions(), losses::lookedUp);
     }
 

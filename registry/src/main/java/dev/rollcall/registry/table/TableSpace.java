@@ -2,13 +2,18 @@ package dev.rollcall.registry.table;
 
 import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceShares;
 import java.util.Comparator;
+import java.util.SortedMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the memory of the stored instances in a table, and decides which are left out. Instances stay in the order of their
- * arrival, except that ordinary ones displace large ones, the largest first. Confined to one thread.
+ * Counts the memory of the stored instances in a table, and decides which are left out. In a full table, the largest service
+ * gives way (see {@link ServiceShares}), and then large instances give way to ordinary ones. Otherwise instances stay in the order of
+ * their arrival. Confined to one thread.
  */
 final class TableSpace {
     /** An instance with three tags, three metadata pairs and a check takes a fifth of this. */
@@ -18,6 +23,7 @@ final class TableSpace {
             .thenComparing(entry -> entry.instance().service())
             .thenComparing(entry -> entry.instance().id()));
     private final SharedTexts texts = new SharedTexts();
+    private final ServiceShares shares = new ServiceShares();
     /** Without the shared texts. */
     private long ownBytes;
 
@@ -33,6 +39,10 @@ final class TableSpace {
 
     long bytes() {
         return ownBytes + texts.bytes();
+    }
+
+    ServiceShares shares() {
+        return shares;
     }
 
     long ordinaryBytes() {
@@ -65,21 +75,28 @@ final class TableSpace {
      * Adds a result of {@link #share}, or leaves it out and returns false.
      *
      * @param limit of all instances
+     * @param held returns the instances of a service that were added
      * @param displaced receives the instances that are left out instead
      */
-    boolean add(Instance instance, long limit, Consumer<Instance> displaced) {
+    boolean add(
+            Instance instance,
+            long limit,
+            Function<String, SortedMap<String, Instance>> held,
+            Consumer<Instance> displaced) {
         long size = sizeOf(instance);
         boolean ordinary = !isLarge(instance);
-        while (ordinary && bytes() + size > limit && !large.isEmpty()) {
-            Instance largest = large.last().instance();
-            remove(largest);
-            omit(largest, limit - bytes() - size);
-            displaced.accept(largest);
+        while (bytes() + size > limit) {
+            Instance other = givingWayTo(instance, held);
+            if (other == null) {
+                omit(instance, limit - bytes());
+                return false;
+            }
+            remove(other);
+            size = sizeOf(instance);
+            omit(other, limit - bytes() - size);
+            displaced.accept(other);
         }
-        if (bytes() + size > limit) {
-            omit(instance, limit - bytes());
-            return false;
-        }
+        shares.add(instance.service(), instance.heapBytes());
         if (ordinary) {
             ownBytes += Footprint.ofSharing(instance);
             ordinaryInstances++;
@@ -92,8 +109,28 @@ final class TableSpace {
         return true;
     }
 
+    private @Nullable Instance givingWayTo(Instance instance, Function<String, SortedMap<String, Instance>> held) {
+        String service = shares.givingWayTo(instance.service(), instance.heapBytes());
+        if (service != null) {
+            SortedMap<String, Instance> instances = held.apply(service);
+            return instances.get(instances.lastKey());
+        }
+        if (isLarge(instance) || large.isEmpty()) {
+            return null;
+        }
+        Instance other = large.last().instance();
+        return shares.largest() == null || isLargest(other.service()) ? other : null;
+    }
+
+    /** Whether a service is the one that gives way, or of that family. */
+    boolean isLargest(String service) {
+        ServiceShares.Largest largest = shares.largest();
+        return largest != null && largest.includes(service);
+    }
+
     void remove(Instance instance) {
         long size = instance.heapBytes();
+        shares.add(instance.service(), -size);
         if (size <= LARGE_BYTES) {
             ownBytes -= Footprint.ofSharing(instance);
             ordinaryInstances--;

@@ -13,6 +13,7 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
@@ -52,7 +53,11 @@ class EndpointTableTest {
     void listsAgainWhenInstancesThatWereLeftOutFit() {
         TableSpace two = new TableSpace();
         for (String id : List.of("a", "b")) {
-            two.add(Records.instance("orders", id, Status.PASSING), Long.MAX_VALUE, displaced -> {});
+            two.add(
+                    Records.instance("orders", id, Status.PASSING),
+                    Long.MAX_VALUE,
+                    service -> Collections.emptySortedMap(),
+                    displaced -> {});
         }
         table.withMaxBytes(two.bytes());
         startWith("a", "b");

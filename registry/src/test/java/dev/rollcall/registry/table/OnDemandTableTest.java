@@ -38,6 +38,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A table that holds the services in use when the registry does not fit. With a manual clock. */
@@ -324,6 +325,59 @@ class OnDemandTableTest {
         store.put(InstanceRecord.INSTANCES + "web", "confirmed");
         clock.runTasks();
         assertEquals(List.of(), ids("web"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"other, before, i1 i2", "other, after, i1 i2", "agent-x, before, i0 i1 i2", "agent-x, after, i1 i2"})
+    void serviceThatIsNotHeldTakesTheAddressOfASuspect(String agent, String when, String expected) {
+        long lease = value(store.grant(10)).leaseId();
+        for (int i = 0; i < 3; i++) {
+            String record = Records.value(Records.instance("orders", "i" + i, "127.0.1." + i, Status.PASSING));
+            value(store.txn(
+                    List.of(), List.of(new KeyValue.Put(Records.key("orders", "i" + i), record, lease)), List.of()));
+        }
+        start(true, Set.of("orders"));
+        int watches = store.openWatches();
+        String billing = Records.value(Records.instance("billing", "b", "127.0.1.0", 8080, Status.PASSING, 10, agent));
+        if (when.equals("before")) {
+            store.put(Records.key("billing", "b"), billing);
+        }
+        store.expire(lease);
+        clock.advance(ofSeconds(5));
+        if (when.equals("after")) {
+            store.put(Records.key("billing", "b"), billing);
+        }
+        clock.advance(ofSeconds(2));
+        assertEquals(List.of(expected.split(" ")), ids("orders"));
+        assertEquals(List.of("orders"), held());
+
+        clock.advance(Duration.ofMinutes(11));
+        assertEquals(watches, store.openWatches());
+    }
+
+    @Test
+    void serviceThatFillsTheTableLeavesSmallOnesInMemory() {
+        fill(0, 2);
+        start(true, Set.of("shop"));
+        ids("s0");
+        IntStream.range(0, 400).forEach(i -> Records.put(store, "shop", "i" + i));
+        clock.runTasks();
+        assertEquals(INSTANCES, ids("s1").size());
+        assertEquals(List.of("s0", "s1", "shop"), held());
+    }
+
+    @Test
+    void confirmationIsWrittenOnlyForAServiceWithInstancesOrHistory() {
+        Records.put(store, "web", "w");
+        store.put("rollcall/history/lost/1", "[]");
+        start(true, Set.of());
+        for (String service : List.of("web", "lost", "we", "unknown")) {
+            assertEquals(0, value(table.confirmLosses(service)));
+        }
+        assertEquals(
+                List.of("rollcall/instances/lost", "rollcall/instances/web", "rollcall/instances/web/w"),
+                store.keys(InstanceRecord.INSTANCES));
+        assertEquals(2, store.leases().size());
     }
 
     @Test

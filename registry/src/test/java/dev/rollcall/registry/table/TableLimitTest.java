@@ -21,6 +21,8 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the table's limit in bytes. */
 class TableLimitTest {
@@ -41,8 +43,7 @@ class TableLimitTest {
     void leavesOutWhatDoesNotFitAndSaysWhich() {
         put("web", "w", 1);
         putMany("big", 10, LARGE);
-        put("other", "o", LARGE);
-
+        put("other", "o", 6 * LARGE + 5_000);
         for (int pass = 0; pass < 2; pass++) {
             TableSnapshot snapshot = model.snapshot();
             assertEquals(6, snapshot.service("big").instances().size());
@@ -68,6 +69,57 @@ class TableLimitTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"shop", "team-a-%d", "team-a-%d-x"})
+    void largestServiceOrFamilyGivesWay(String names) {
+        model.setMaxBytes(10 * MAX_BYTES);
+        putMany("team-b-web", 30, 1);
+        put("tagged", "t", LARGE);
+        for (int i = 0; i < 600; i++) {
+            put(names.replace("%d", "" + i), "i" + i, 3_000);
+        }
+        putMany("web", 30, 1);
+        put("web-tagged", "t", LARGE);
+        for (int pass = 0; pass < 2; pass++) {
+            assertTrue(model.snapshot().isIncomplete());
+            Map.of("team-b-web", 30, "tagged", 1, "web", 30, "web-tagged", 1).forEach((service, count) -> {
+                assertEquals(
+                        count, model.snapshot().service(service).instances().size(), service);
+                assertFalse(model.snapshot().isIncomplete(service), service);
+            });
+            assertTrue(model.bytes() <= model.maxBytes());
+            list();
+        }
+    }
+
+    @Test
+    void changesOfTheLargestServiceLeaveMemoryForOthersInAList() {
+        putMany("shop", 200, 1);
+        put("web", "w", 1);
+        watching = false;
+        putMany("shop", 200, 2);
+        put("web", "w", 2);
+        list();
+        assertEquals(1, model.snapshot().service("web").instances().size());
+    }
+
+    @Test
+    void suspectsOfOneServiceTakeNeitherInstancesNorProtectionFromAnother() {
+        lease = 7;
+        putMany("orders", 4, 1);
+        for (int i = 0; i < 300; i++) {
+            put("shop", "i" + i, 1);
+            delete(Records.key("shop", "i" + i));
+        }
+        List.copyOf(store.keySet()).forEach(this::delete);
+        assertEquals(4, model.snapshot().service("orders").suspects());
+
+        putMany("web", 90, 1);
+        assertEquals(90, model.snapshot().service("web").instances().size());
+        assertEquals(4, model.snapshot().service("orders").suspects());
+        assertWithinLimit();
+    }
+
     @Test
     void asksForListWhenThereIsRoomOrNothingIsMissing() {
         putMany("big", 7, LARGE);
@@ -76,10 +128,10 @@ class TableLimitTest {
         list();
         assertFalse(model.snapshot().isIncomplete());
 
-        put("other", "o", LARGE);
-        put("other", "o", LARGE + 1);
+        put("big", "o", LARGE);
+        put("big", "o", LARGE + 1);
         assertFalse(model.isListUseful());
-        delete(Records.key("other", "o"));
+        delete(Records.key("big", "o"));
         assertTrue(model.isListUseful());
     }
 

@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a voter refuse new instances that its table could not hold. A registration is a transaction that creates an instance
- * record on condition that there is none. Other writes of such keys pass, as in etcd. Thread-safe.
+ * Makes a voter refuse new instances that its table could not hold, unless a larger service gives way to them. A registration is a
+ * transaction that creates an instance record on condition that there is none. Other writes of such keys pass, as in etcd. Thread-safe.
  */
 public final class RegistryCapacity {
     private static final Logger LOG = LoggerFactory.getLogger(RegistryCapacity.class);
@@ -104,7 +104,7 @@ public final class RegistryCapacity {
                             .anyMatch(put -> put.getKey().startsWith(INSTANCES)
                                     && txn.getCompareList().stream()
                                             .anyMatch(compare -> isAbsent(compare, put.getKey()))
-                                    && !isListed(put.getKey().toStringUtf8()));
+                                    && !isAdmitted(put.getKey().toStringUtf8()));
         } catch (InvalidProtocolBufferException reportedByStore) {
             return false;
         }
@@ -118,10 +118,11 @@ public final class RegistryCapacity {
     }
 
     /** A suspect may return, and an agent takes each instance that it has not saved for a new one. */
-    private boolean isListed(String key) {
+    private boolean isAdmitted(String key) {
         String[] name = key.substring(INSTANCES.size()).split("/", 2);
         return name.length == 2
-                && table.get().snapshot().service(name[0]).instances().stream()
-                        .anyMatch(instance -> instance.id().equals(name[1]));
+                && (table.get().makesRoomFor(name[0])
+                        || table.get().snapshot().service(name[0]).instances().stream()
+                                .anyMatch(instance -> instance.id().equals(name[1])));
     }
 }

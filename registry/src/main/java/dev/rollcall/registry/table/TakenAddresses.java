@@ -1,0 +1,127 @@
+package dev.rollcall.registry.table;
+
+import dev.rollcall.net.store.KeyMirror;
+import dev.rollcall.registry.mirror.StoreSource;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.port.KeyValue.Change;
+import dev.rollcall.registry.port.KeyValue.Pair;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Removes the suspects of a table of single services whose address belongs to a service that the table does not hold. While there are
+ * suspects, it lists and watches all records, and keeps none. Confined to the table's loop.
+ */
+final class TakenAddresses implements KeyMirror.Listener<Change>, KeyMirror.Load<Change> {
+    /** A store cannot send the whole registry to each of many agents, so these skip the list and watch only this many changes. */
+    private static final int MAX_CHANGES_AMONG_MANY = 2_000;
+    /** An agent that returns writes all its instances at one address within this time. */
+    private static final long RETURN_MS = 1_000;
+    /** Leases expire one after the other, and each new suspect needs a list. */
+    private static final long LIST_PAUSE_NANOS = 2_000_000_000L;
+
+    private final HeldServices.Table table;
+    private final MassLossProtection protection;
+    private final Runnable onChange;
+
+    private @Nullable KeyMirror<Change> mirror;
+    /** The revision at which the suspects appeared that no list has covered yet; 0 if there are none. */
+    private long unlistedRevision;
+
+    private long lossRevision;
+    private long remainingChanges;
+    private long listedNanos;
+    private boolean listing;
+
+    TakenAddresses(HeldServices.Table table, MassLossProtection protection, Runnable onChange) {
+        this.table = table;
+        this.protection = protection;
+        this.onChange = onChange;
+    }
+
+    /** Called after each change of the table, and each second while it has losses. */
+    void follow(boolean newSuspects) {
+        TableSnapshot snapshot = table.model().snapshot();
+        if (snapshot.holdsAll() || !protection.hasSuspects()) {
+            close();
+            return;
+        }
+        if (unlistedRevision == 0 && (newSuspects || mirror == null)) {
+            unlistedRevision = snapshot.revision();
+        }
+        boolean rested = !listing && table.loop().nanoTime() - listedNanos > LIST_PAUSE_NANOS;
+        if (mirror == null || (unlistedRevision != 0 && rested)) {
+            restart();
+        }
+    }
+
+    private void restart() {
+        lossRevision = unlistedRevision;
+        close();
+        listing = table.store().spreadMs() == 0;
+        listedNanos = table.loop().nanoTime();
+        remainingChanges = listing ? Long.MAX_VALUE : MAX_CHANGES_AMONG_MANY;
+        StoreSource source = StoreSource.ofPrefix(table.store(), InstanceRecord.INSTANCES);
+        mirror = listing
+                ? KeyMirror.ofRange(table.loop(), source, this, () -> this)
+                : KeyMirror.ofChanges(table.loop(), source, this, lossRevision);
+        mirror.start();
+    }
+
+    void close() {
+        unlistedRevision = 0;
+        if (mirror != null) {
+            mirror.close();
+            mirror = null;
+        }
+    }
+
+    @Override
+    public void add(List<Change> page) {
+        page.stream().filter(change -> !change.deleted()).forEach(change -> compare(change.pair()));
+        onChange.run();
+    }
+
+    @Override
+    public void complete(long revision) {
+        listing = false;
+        listedNanos = table.loop().nanoTime();
+    }
+
+    @Override
+    public void changed(long revision, List<Change> changes) {
+        add(changes);
+        remainingChanges -= changes.size();
+        if (remainingChanges < 0 && mirror != null) {
+            mirror.close();
+        }
+    }
+
+    private void compare(Pair pair) {
+        Instance other;
+        try {
+            other = InstanceRecord.decode(pair.key(), pair.value());
+        } catch (InvalidServiceException reportedByVoters) {
+            return;
+        }
+        String address = other.hostPort();
+        if (table.model().snapshot().holds(other.service())) {
+            return;
+        }
+        boolean ofSameAgent = protection.addressTaken(
+                address, lost -> !lost.agent().id().equals(other.agent().id()), nowMs());
+        // An older record of the same agent has shared the port with the lost instance.
+        if (ofSameAgent && pair.createRevision() > lossRevision) {
+            table.loop().after(RETURN_MS, () -> {
+                protection.addressTaken(address, lost -> !protection.isStored(lost), nowMs());
+                onChange.run();
+            });
+        }
+    }
+
+    private long nowMs() {
+        return table.loop().nanoTime() / 1_000_000;
+    }
+}
