@@ -1,5 +1,6 @@
 package dev.rollcall.registry.history;
 
+import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Put;
 import java.util.ArrayList;
@@ -12,8 +13,11 @@ import java.util.Map;
  * service do not overlap, so that a reader can continue from any event.
  */
 final class Batch {
-    /** Maximum number of events. With the longest texts they need about 0.5 MiB; etcd accepts 1.5 MiB. */
+    /** Maximum number of events. */
     static final int MAX_EVENTS = 200;
+
+    /** Limit of the texts in the events, which are written twice. etcd accepts 1.5 MiB, and a reader blocks of 256 KiB. */
+    private static final int MAX_TEXT_BYTES = 200 << 10;
     /** Maximum number of writes. etcd accepts 128 operations; the others delete blocks and write the position. */
     private static final int MAX_WRITES = 80;
 
@@ -23,6 +27,7 @@ final class Batch {
     private final Map<Long, List<Draft>> combined = new HashMap<>();
     private long nextSequence;
     private int events;
+    private long textBytes;
 
     /**
      * A block to write.
@@ -41,17 +46,14 @@ final class Batch {
         return nextSequence;
     }
 
-    boolean isEmpty() {
-        return events == 0;
-    }
-
     /** Whether another event could exceed the limits. */
     boolean isFull() {
-        return events >= MAX_EVENTS || drafts.size() + 2 > MAX_WRITES;
+        return events >= MAX_EVENTS || textBytes >= MAX_TEXT_BYTES || drafts.size() + 2 > MAX_WRITES;
     }
 
     void add(InstanceChange change, long timeMs, boolean late) {
         events++;
+        textBytes += Footprint.of(change.address(), change.agent(), change.reason(), change.user());
         HistoryEvent event = HistoryEvent.of(nextSequence++, timeMs, late, change);
         HistoryEvent group = frequent.combine(event);
         if (group == null) {

@@ -41,6 +41,9 @@ final class FrequentChanges {
         }
         String name = event.change().service() + "/" + event.change().instance();
         Period period = periods.get(name);
+        if (period == null && periods.size() >= HistoryMemory.MAX_ENTRIES) {
+            return null;
+        }
         if (period == null || isOver(period, nowMs)) {
             period = new Period(nowMs);
             periods.put(name, period);

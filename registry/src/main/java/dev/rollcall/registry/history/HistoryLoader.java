@@ -25,6 +25,7 @@ final class HistoryLoader {
 
     private final RangeReader reader;
     private final long emptyRevision;
+    private final int maxInstances;
     private int blocks;
 
     /**
@@ -47,7 +48,8 @@ final class HistoryLoader {
             long currentRevision) {}
 
     /** @param emptyRevision a revision without instances, where a new history begins; 0 if none is known */
-    HistoryLoader(EventLoopExecutor loop, KeyValue store, long emptyRevision) {
+    HistoryLoader(EventLoopExecutor loop, KeyValue store, long emptyRevision, int maxInstances) {
+        this.maxInstances = maxInstances;
         this.emptyRevision = emptyRevision;
         this.reader = new RangeReader(loop, store);
     }
@@ -74,7 +76,7 @@ final class HistoryLoader {
         if (position.revision() == 0) {
             return compare(position, written, retention);
         }
-        InstanceTracker instances = new InstanceTracker(HistoryMemory.MAX_ENTRIES);
+        InstanceTracker instances = new InstanceTracker(maxInstances);
         long revision = position.readableRevision(written);
         return reader.read(instances("", revision), instances::add)
                 .map(read -> new Loaded(position, written, retention, instances, revision, List.of(), currentRevision))
@@ -90,7 +92,7 @@ final class HistoryLoader {
                 stored.partial(),
                 Math.max(stored.sequence(), stored.revision() == 0 ? retention.nextSequence() : 0),
                 stored.instances());
-        InstanceTracker instances = new InstanceTracker(HistoryMemory.MAX_ENTRIES);
+        InstanceTracker instances = new InstanceTracker(maxInstances);
         return reader.read(instances("", 0), instances::add).compose(revision -> {
             Future<List<InstanceChange>> missed = instances.isUnchangedSince(position)
                     ? Future.succeededFuture(List.of())

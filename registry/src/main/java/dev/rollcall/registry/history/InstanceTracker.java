@@ -19,14 +19,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** Derives what happened to instances from the changes of their records. Has no clock and no I/O. */
+/**
+ * Derives what happened to instances from the changes of their records. Where it remembers too little, it asks its caller to read the
+ * records from the store. Has no clock and no I/O.
+ */
 final class InstanceTracker {
-    private static final Logger LOG = LoggerFactory.getLogger(InstanceTracker.class);
 
     private static final int MAX_CONFIRMATION = 2_000;
 
@@ -115,9 +116,15 @@ final class InstanceTracker {
     /**
      * A change, and for {@link EventType#EXPIRED} the lease of the deleted record, 0 if it is unknown.
      *
+     * @param change null if only the stored records can show it
      * @param instances number of instances after the change
+     * @param reread the key of a record for which {@link #between} has a better result; otherwise null
      */
-    record Observed(InstanceChange change, long lease, int instances) {}
+    record Observed(
+            @Nullable InstanceChange change,
+            long lease,
+            int instances,
+            @Nullable String reread) {}
 
     int size() {
         return instances.size();
@@ -133,12 +140,7 @@ final class InstanceTracker {
 
     private boolean hasRoomFor(Pair pair) {
         boolean fits = instances.size() < maxInstances || instances.containsKey(pair.key());
-        if (!fits && !incomplete) {
-            incomplete = true;
-            LOG.warn(
-                    "history: records the changes of {} instances and leaves out the others: give this agent more memory",
-                    maxInstances);
-        }
+        incomplete |= !fits;
         return fits;
     }
 
@@ -149,7 +151,7 @@ final class InstanceTracker {
         if (change.deleted()) {
             Known removed = instances.remove(pair.key());
             return removed == null
-                    ? null
+                    ? unknown(pair)
                     : observed(
                             removed.removal(pair.modRevision()), removed.key().lease());
         }
@@ -158,15 +160,47 @@ final class InstanceTracker {
             return confirmation(pair);
         }
         Instance instance = decode(pair);
-        if (instance == null || !hasRoomFor(pair)) {
+        if (instance == null) {
             return null;
         }
         Known now = Known.of(pair, instance);
-        Known before = instances.put(pair.key(), now);
-        if (before == null && incomplete && pair.createRevision() != pair.modRevision()) {
-            return null;
+        Known before = hasRoomFor(pair) ? instances.put(pair.key(), now) : null;
+        if (before == null) {
+            boolean isNew = !incomplete || pair.createRevision() == pair.modRevision();
+            return isNew ? observed(now.change(EventType.REGISTERED, now.reason()), 0) : unknown(pair);
         }
-        InstanceChange event = before == null ? now.change(EventType.REGISTERED, now.reason()) : compare(before, now);
+        InstanceChange event = compare(before, now, "new zone, weight, tags or metadata");
+        return event == null
+                ? null
+                : new Observed(event, 0, size(), before.definition() == now.definition() ? null : pair.key());
+    }
+
+    private @Nullable Observed unknown(Pair pair) {
+        String[] parts = pair.key().split("/", 4);
+        boolean mayBeRecord = parts.length == 4 && DnsLabel.isLegal(parts[2]) && DnsLabel.isLegal(parts[3]);
+        return incomplete && mayBeRecord ? new Observed(null, 0, size(), pair.key()) : null;
+    }
+
+    /**
+     * Returns the change between two versions of a record; null if there is none of interest.
+     *
+     * @param later empty if the record was deleted at this revision
+     */
+    @Nullable
+    Observed between(Optional<Pair> earlier, Optional<Pair> later, long revision) {
+        Instance old = earlier.map(InstanceTracker::decode).orElse(null);
+        Instance current = later.map(InstanceTracker::decode).orElse(null);
+        if (current == null) {
+            return old == null
+                    ? null
+                    : observed(
+                            Known.of(earlier.orElseThrow(), old).removal(revision),
+                            earlier.orElseThrow().lease());
+        }
+        Known now = Known.of(later.orElseThrow(), current);
+        InstanceChange event = old == null
+                ? now.change(EventType.REGISTERED, now.reason())
+                : compare(Known.of(earlier.orElseThrow(), old), now, DefinitionChange.describe(old, current));
         return event == null ? null : observed(event, 0);
     }
 
@@ -198,29 +232,31 @@ final class InstanceTracker {
     }
 
     private Observed observed(InstanceChange change, long lease) {
-        return new Observed(change, change.type() == EventType.EXPIRED ? lease : 0, size());
+        return new Observed(change, change.type() == EventType.EXPIRED ? lease : 0, size(), null);
     }
 
-    private static @Nullable InstanceChange compare(Known before, Known now) {
+    /** @param difference describes the change of the definition, if there is one */
+    private static @Nullable InstanceChange compare(Known before, Known now, String difference) {
         boolean drain = before.status() == Status.DRAINING || now.status() == Status.DRAINING;
         String drainUser = drain ? now.users().drain() : "";
         if (before.status() != now.status()) {
             return now.change(EventType.of(now.status()), now.reason(), drainUser);
         }
+        String also = before.definition() == now.definition() ? "" : "; " + difference;
         if (!before.agent().id().equals(now.agent().id())) {
             return now.change(
                     EventType.CHANGED,
-                    "registered by another agent, before by " + before.agent().id(),
+                    "registered by another agent, before by " + before.agent().id() + also,
                     now.users().registration());
         }
         if (!before.address().equals(now.address())) {
             return now.change(
                     EventType.CHANGED,
-                    "new address, before " + before.address(),
+                    "new address, before " + before.address() + also,
                     now.users().registration());
         }
         if (before.agent().epoch() != now.agent().epoch()) {
-            return now.change(EventType.CHANGED, "the agent was restarted");
+            return now.change(EventType.CHANGED, "the agent was restarted" + also);
         }
         if (before.definition() != now.definition()) {
             String why = !now.reason().isEmpty() && !now.reason().equals(before.reason())
@@ -228,7 +264,7 @@ final class InstanceTracker {
                     : now.overrideReason().equals(before.overrideReason()) ? "" : now.overrideReason();
             return now.change(
                     EventType.CHANGED,
-                    "new zone, weight, tags or metadata" + (why.isEmpty() ? "" : ": " + why),
+                    difference + (why.isEmpty() ? "" : ": " + why),
                     now.users().registration());
         }
         return before.reason().equals(now.reason()) ? null : now.change(EventType.CHANGED, now.reason(), drainUser);
@@ -264,7 +300,11 @@ final class InstanceTracker {
                 changes.add(now.change(EventType.of(now.status()), now.reason()));
             } else if (!last.address().equals(now.address())
                     || !last.agent().equals(now.agent().id())) {
-                changes.add(now.change(EventType.CHANGED, "new address or agent"));
+                changes.add(now.change(
+                        EventType.CHANGED,
+                        last.address().equals(now.address())
+                                ? "registered by another agent, before by " + last.agent()
+                                : "new address, before " + last.address()));
             }
         }
         recorded.forEach((key, last) -> {

@@ -9,6 +9,7 @@ import dev.rollcall.registry.port.KeyValue.Range;
 import dev.rollcall.registry.port.KeyValue.TxnResult;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Reads all pairs with a prefix in pages, all at the same revision. */
@@ -45,6 +46,12 @@ final class RangeReader {
     /** Reads a single key. */
     Future<TxnResult> get(String key) {
         return loop.withTimeout(CALL_TIMEOUT_MS, store.txn(List.of(), List.of(new Get(key)), List.of()));
+    }
+
+    /** Reads a single key as it was at a revision. */
+    Future<Optional<Pair>> get(String key, long revision) {
+        return page(new Range(key, key + '\0', 1, false, revision, false))
+                .map(page -> page.pairs().stream().findFirst());
     }
 
     Future<Page> page(Range range) {

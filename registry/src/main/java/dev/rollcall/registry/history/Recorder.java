@@ -76,7 +76,7 @@ final class Recorder {
     }
 
     private void load(Compare recorder, long current) {
-        new HistoryLoader(loop, store, emptyRevision).load().onComplete(result -> {
+        new HistoryLoader(loop, store, emptyRevision, limits.instances()).load().onComplete(result -> {
             if (current != generation) {
                 return;
             }

@@ -14,12 +14,14 @@ import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Put;
 import dev.rollcall.registry.port.KeyValue.TxnResult;
+import dev.rollcall.registry.port.KeyValueException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +40,9 @@ final class RecordingSession {
 
     private static final int MAX_DELETES = 40;
     private static final int MAX_LEASE_QUERIES = 100;
+
+    /** Each holds two records, which can be large. */
+    private static final int MAX_REREADS = 2;
     /** Time for the watch to deliver the last changes before a planned end. */
     private static final long LAST_CHANGES_MS = 100;
 
@@ -54,6 +59,9 @@ final class RecordingSession {
     private final Retention retention;
     private final FrequentChanges frequent = new FrequentChanges();
     private final Deque<Pending> queue = new ArrayDeque<>();
+    /** Starts the reads of the changes that wait for their records. */
+    private final Deque<Runnable> waitingRereads = new ArrayDeque<>();
+
     private final long upToDateMs;
     private Position position;
     private long positionRevision;
@@ -64,6 +72,7 @@ final class RecordingSession {
     private @Nullable KeyMirror<Change> mirror;
     private @Nullable Promise<Void> finished;
     private int leaseQueries;
+    private int rereads;
     private boolean scheduled;
     private boolean writing;
     private boolean closed;
@@ -73,8 +82,13 @@ final class RecordingSession {
      *
      * @param queue number of unwritten changes above which the watch is closed until they are written
      * @param checkMs interval between checks of the position
+     * @param instances number of instances that are remembered; the records of further ones are read for each change
      */
-    record Limits(int queue, long checkMs) {}
+    record Limits(int queue, long checkMs, int instances) {
+        Limits(int queue, long checkMs) {
+            this(queue, checkMs, HistoryMemory.MAX_ENTRIES);
+        }
+    }
 
     /** A failure ends the session too, because a new session marks the changes that it records late. */
     private final class Changes implements KeyMirror.Listener<Change> {
@@ -96,15 +110,17 @@ final class RecordingSession {
 
     /** A change that is not written yet. */
     private static final class Pending {
-        private InstanceChange change;
+        /** Null if there is nothing to record. */
+        private @Nullable InstanceChange change;
+
         private final long timeMs;
         private final boolean late;
         /** Position after this change, without the sequence. */
-        private final Position after;
-        /** False until it is known whether the lease of a deleted record exists. */
+        private Position after;
+        /** False while the store is asked for the records, or whether the lease of a deleted record exists. */
         private boolean complete = true;
 
-        private Pending(InstanceChange change, long timeMs, boolean late, Position after) {
+        private Pending(@Nullable InstanceChange change, long timeMs, boolean late, Position after) {
             this.change = change;
             this.timeMs = timeMs;
             this.late = late;
@@ -146,7 +162,7 @@ final class RecordingSession {
         for (int i = 0; i < missed.size(); i++) {
             // Until all of them are written, a new recorder has to compare again.
             Position after = i < missed.size() - 1 ? position : new Position(loaded.revision(), 0, 0, instances.size());
-            enqueue(missed.get(i), after);
+            enqueue(missed.get(i), missed.get(i).revision(), after);
         }
         mirror = KeyMirror.ofChanges(
                 loop, StoreSource.ofPrefix(store, Position.WATCHED), new Changes(), loaded.revision());
@@ -207,29 +223,27 @@ final class RecordingSession {
     }
 
     private void apply(long revision, List<Change> changes) {
-        List<Observed> observed = new ArrayList<>();
-        for (Change change : changes) {
-            Observed event = instances.apply(change);
-            if (event != null) {
-                observed.add(event);
-            }
-        }
         int number = 0;
-        for (int i = 0; i < observed.size(); i++) {
-            Observed event = observed.get(i);
-            long changed = event.change().revision();
-            boolean last =
-                    i == observed.size() - 1 || observed.get(i + 1).change().revision() != changed;
-            number++;
-            boolean recorded = changed == loaded.position().revision() + 1
-                    && number <= loaded.position().partial();
-            if (!recorded) {
-                Position after = last
-                        ? new Position(changed, 0, 0, event.instances())
-                        : new Position(changed - 1, number, 0, event.instances());
-                queryLease(event.lease(), enqueue(event.change(), after));
+        Pending last = null;
+        for (int i = 0; i < changes.size(); i++) {
+            long changed = changes.get(i).pair().modRevision();
+            Observed event = instances.apply(changes.get(i));
+            if (event != null && !isRecorded(changed, ++number)) {
+                if (event.change() == null && queue.size() > limits.queue()) {
+                    // One revision can delete any number of unknown records. The next session continues here.
+                    endWatch();
+                    return;
+                }
+                last = enqueue(event.change(), changed, new Position(changed - 1, number, 0, event.instances()));
+                complete(last, event, changed);
             }
-            number = last ? 0 : number;
+            if (i == changes.size() - 1 || changes.get(i + 1).pair().modRevision() != changed) {
+                if (last != null) {
+                    last.after = new Position(changed, 0, 0, instances.size());
+                }
+                last = null;
+                number = 0;
+            }
         }
         watchedRevision = revision;
         if (queue.size() > limits.queue()) {
@@ -237,14 +251,58 @@ final class RecordingSession {
         }
     }
 
-    private Pending enqueue(InstanceChange change, Position after) {
+    /** @param number of the event within its revision, from 1 */
+    private boolean isRecorded(long revision, int number) {
+        return revision == loaded.position().revision() + 1
+                && number <= loaded.position().partial();
+    }
+
+    private Pending enqueue(@Nullable InstanceChange change, long revision, Position after) {
         long nowMs = loop.currentTimeMillis();
-        boolean late = change.revision() <= loaded.currentRevision() && nowMs - upToDateMs > LATE_MS;
+        boolean late = revision <= loaded.currentRevision() && nowMs - upToDateMs > LATE_MS;
         Pending pending = new Pending(change, nowMs, late, after);
         queue.add(pending);
         unwrittenSinceMs = Math.min(unwrittenSinceMs, nowMs);
         scheduleWrite();
         return pending;
+    }
+
+    /** Asks the store for what an event lacks. */
+    private void complete(Pending pending, Observed event, long revision) {
+        String key = event.reread();
+        if (key == null) {
+            queryLease(event.lease(), pending);
+            return;
+        }
+        pending.complete = false;
+        waitingRereads.add(() -> reread(pending, key, revision));
+        startReread();
+    }
+
+    private void startReread() {
+        if (!closed && rereads < MAX_REREADS && !waitingRereads.isEmpty()) {
+            rereads++;
+            waitingRereads.remove().run();
+        }
+    }
+
+    /** If the revision is compacted, the event stays as the tracker knows it. */
+    private void reread(Pending pending, String key, long revision) {
+        RangeReader reader = new RangeReader(loop, store);
+        Future<Optional<Pair>> earlier = reader.get(key, revision - 1);
+        Future<Optional<Pair>> later = reader.get(key, revision);
+        Future.all(earlier, later).onComplete(read -> {
+            rereads--;
+            pending.complete = true;
+            Observed event = read.succeeded() ? instances.between(earlier.result(), later.result(), revision) : null;
+            if (event != null) {
+                pending.change = event.change();
+                queryLease(event.lease(), pending);
+            } else if (read.failed() && !(read.cause() instanceof KeyValueException refused && refused.isCompacted())) {
+                end("cannot read a record: " + read.cause());
+            }
+            startReread();
+        });
     }
 
     /** Distinguishes an expired instance from one whose record was deleted. If many expire at once, it is not asked. */
@@ -257,7 +315,7 @@ final class RecordingSession {
         loop.withTimeout(CALL_TIMEOUT_MS, store.leaseExists(lease)).onComplete(exists -> {
             leaseQueries--;
             pending.complete = true;
-            if (exists.succeeded() && exists.result()) {
+            if (exists.succeeded() && exists.result() && pending.change != null) {
                 pending.change = pending.change.with(EventType.DEREGISTERED, "record deleted");
             }
         });
@@ -277,16 +335,18 @@ final class RecordingSession {
         if (closed || writing || queue.isEmpty()) {
             return;
         }
+        if (!queue.getFirst().complete) {
+            scheduleWrite();
+            return;
+        }
         Batch batch = new Batch(frequent, position.sequence());
         Position after = position;
         while (!batch.isFull() && !queue.isEmpty() && queue.getFirst().complete) {
             Pending pending = queue.removeFirst();
-            batch.add(pending.change, pending.timeMs, pending.late);
+            if (pending.change != null) {
+                batch.add(pending.change, pending.timeMs, pending.late);
+            }
             after = pending.after;
-        }
-        if (batch.isEmpty()) {
-            scheduleWrite();
-            return;
         }
         write(
                 batch.writes(retention),

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.history;
 
+import dev.rollcall.registry.model.ServiceShares;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -13,7 +14,7 @@ import java.util.Map;
  * Decides which blocks to delete. A service keeps its last {@link #MIN_EVENTS} events, and all events of the last 7 days.
  *
  * <p>Above {@link #MAX_EVENTS} events of all services, the oldest block is deleted if it is older than 7 days, otherwise
- * the oldest block of the service with the most events, so that a service that changes all the time does not displace
+ * the oldest block of the service or family with the most events, so that a service that changes all the time does not displace
  * the history of others.
  */
 final class Retention {
@@ -23,6 +24,7 @@ final class Retention {
     static final int MAX_TIMELINE_EVENTS = 5_000;
 
     private final Map<String, Blocks> services = new HashMap<>();
+    private final ServiceShares shares = new ServiceShares();
     private int events;
 
     /** The blocks of a service, oldest first. */
@@ -61,9 +63,16 @@ final class Retention {
 
     private Blocks count(Block block) {
         Blocks service = services.computeIfAbsent(block.service(), Blocks::new);
-        service.events += block.events();
-        events += service.isTimeline() ? 0 : block.events();
+        count(service, block.events());
         return service;
+    }
+
+    private void count(Blocks service, int added) {
+        service.events += added;
+        if (!service.isTimeline()) {
+            events += added;
+            shares.add(service.service, added);
+        }
     }
 
     /** Returns the number of events, without their copies in the timeline. */
@@ -92,10 +101,15 @@ final class Retention {
         }
         while (events > MAX_EVENTS && expired.size() < limit) {
             Blocks oldest = first(Comparator.comparingLong(Blocks::oldestMs));
-            expired.add(removeOldest(
-                    oldest.oldestMs() < keptMs ? oldest : first(Comparator.comparingInt(service -> -service.events))));
+            expired.add(removeOldest(oldest.oldestMs() < keptMs ? oldest : largest()));
         }
         return expired;
+    }
+
+    private Blocks largest() {
+        ServiceShares.Largest largest = shares.largest();
+        return first(Comparator.comparing((Blocks blocks) -> largest == null || !largest.includes(blocks.service))
+                .thenComparingInt(blocks -> -blocks.events));
     }
 
     private Blocks first(Comparator<Blocks> order) {
@@ -107,8 +121,7 @@ final class Retention {
 
     private Block removeOldest(Blocks service) {
         Block oldest = service.blocks.removeFirst();
-        service.events -= oldest.events();
-        events -= service.isTimeline() ? 0 : oldest.events();
+        count(service, -oldest.events());
         if (service.blocks.isEmpty()) {
             services.remove(service.service);
         }

@@ -10,6 +10,7 @@ import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 class HistoryMemoryTest {
@@ -17,13 +18,15 @@ class HistoryMemoryTest {
     void instanceBeyondTheLimitCausesNoWrongEvent() {
         InstanceTracker tracker = new InstanceTracker(1);
         assertNotNull(tracker.apply(put("a", 2, 2)));
-        assertNull(tracker.apply(put("b", 3, 3)));
+        assertNotNull(tracker.apply(put("b", 3, 3)));
         assertEquals(1, tracker.size());
         InstanceChange earlier =
                 new InstanceChange(3, "orders", "b", "h:1", EventType.REGISTERED, Status.PASSING, "agent", "");
         assertEquals(List.of(), tracker.changesSince(new Position(3, 0, 1, 2), 3, Map.of(earlier.key(), earlier)));
         tracker.apply(new Change(new Pair(Records.key("orders", "a"), "", 0, 4, 0), true));
-        assertNull(tracker.apply(put("b", 3, 5)), "a known instance is not registered again");
+        assertNull(
+                Objects.requireNonNull(tracker.apply(put("b", 3, 5))).change(),
+                "a known instance is not registered again");
     }
 
     private static Change put(String id, long createRevision, long modRevision) {

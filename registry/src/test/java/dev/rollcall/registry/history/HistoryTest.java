@@ -12,6 +12,7 @@ import dev.rollcall.registry.history.HistoryReader.Result;
 import dev.rollcall.registry.history.RecorderElection.Delay;
 import dev.rollcall.registry.history.RecordingSession.Limits;
 import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.Status;
@@ -72,6 +73,71 @@ class HistoryTest {
         assertEquals("agent-x", critical.change().agent());
         assertEquals(false, critical.late());
         assertEquals(4, read(null).events().size());
+    }
+
+    @Test
+    void namesWhatHasChangedInADefinition() {
+        start("a");
+        Instance.Builder instance = Instance.builder("orders", "o1", new AgentIdentity("x", 1))
+                .address("127.0.0.1", 80)
+                .tags(List.of("http", "v1"))
+                .meta(Map.of("team", "a", "version", "1"));
+        store.put(Records.key("orders", "o1"), Records.value(instance.build()));
+        awaitEvents("orders", "registered");
+        instance.zone("b").weight(5).tags(List.of("http", "v2")).meta(Map.of("team", "a", "version", "2\n"));
+        store.put(Records.key("orders", "o1"), Records.value(instance.build()));
+        awaitEvents("orders", "registered", "changed");
+        assertEquals(
+                "zone from none to b; weight from 100 to 5; tags from http,v1 to http,v2; metadata version from 1 to 2\\n",
+                read("orders").events().get(0).change().reason());
+    }
+
+    @Test
+    void batchOfTheLongestTextsFitsIntoOneRequest() {
+        String text = "\u0001".repeat(255);
+        Batch batch = new Batch(new FrequentChanges(), 1);
+        for (int i = 0; !batch.isFull(); i++) {
+            batch.add(
+                    new InstanceChange(
+                            i,
+                            "shop",
+                            "i" + i,
+                            "h:1",
+                            EventType.REGISTERED,
+                            Status.PASSING,
+                            text,
+                            text,
+                            text.substring(127)),
+                    0,
+                    false);
+        }
+        int bytes = batch.writes(new Retention()).stream()
+                .mapToInt(write -> ((Put) write).value().length())
+                .sum();
+        assertTrue(bytes < 1 << 20, bytes + " bytes");
+    }
+
+    @Test
+    void recordsInstancesThatDoNotFitIntoItsMemory() {
+        new History(new EventLoopExecutor(vertx), store, "a", new Delay(0, 5), new Limits(4, CHECK_MS, 1), () -> 0)
+                .start();
+        Records.put(store, "first", "f");
+        awaitEvents("first", "registered");
+        long lease = grant();
+        put("orders", "o1", Status.PASSING, "", lease);
+        put("orders", "o1", Status.PASSING, "", lease);
+        put("orders", "o1", Status.CRITICAL, "", lease);
+        for (int i = 0; i < 8; i++) {
+            put("web", "w" + i, Status.PASSING, "", lease);
+            Await.value(store.txn(
+                    List.of(), List.of(new Put(Records.key("invalid", "i" + i), "{}", lease)), List.of()));
+        }
+        store.expire(lease);
+        Records.put(store, "last", "l");
+        awaitEvents("last", "registered");
+        awaitEvents("orders", "registered", "critical", "expired");
+        assertEquals(16, read("web").events().size());
+        assertEquals(List.of(), read("invalid").events());
     }
 
     @Test

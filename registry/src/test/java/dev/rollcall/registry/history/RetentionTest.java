@@ -48,6 +48,16 @@ class RetentionTest {
     }
 
     @Test
+    void manyServicesOfOneFamilyDoNotDisplaceTheEventsOfAnother() {
+        add("orders", 10, 10, NOW_MS);
+        for (int i = 0; i < 1_100; i++) {
+            add("team-a-" + i, 1, 50, NOW_MS);
+        }
+        assertTrue(services(expire()).stream().allMatch(service -> service.startsWith("team-a-")));
+        assertTrue(retention.events() <= Retention.MAX_EVENTS);
+    }
+
+    @Test
     void limitsTimeline() {
         add(Block.TIMELINE, Retention.MAX_TIMELINE_EVENTS + 7, 1, NOW_MS);
         assertEquals(7, expire().size());
