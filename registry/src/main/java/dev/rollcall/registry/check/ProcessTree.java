@@ -1,5 +1,6 @@
 package dev.rollcall.registry.check;
 
+import dev.rollcall.net.text.CallerEnvironment;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -36,7 +37,7 @@ final class ProcessTree {
     /** Starts a process with a closed standard input, and with its error output in its output. */
     static ProcessTree start(List<String> args) throws IOException {
         String id = UUID.randomUUID().toString();
-        ProcessBuilder builder = new ProcessBuilder(args)
+        ProcessBuilder builder = CallerEnvironment.restore(new ProcessBuilder(args))
                 .redirectErrorStream(true)
                 .redirectInput(ProcessBuilder.Redirect.from(new File("/dev/null")));
         builder.environment().put(VARIABLE, id);

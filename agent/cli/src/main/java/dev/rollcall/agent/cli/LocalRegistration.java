@@ -1,5 +1,6 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.agent.cli.run.Launcher;
 import dev.rollcall.agent.cli.run.Registration;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
@@ -77,7 +78,7 @@ final class LocalRegistration implements Registration {
                         // The agent knows this name: the instance is starting at first, and ends one TTL after the
                         // check.
                         .put("Name", "rollcall run")
-                        .put("Notes", describe(ProcessHandle.current()))
+                        .put("Notes", describe(Launcher.process()))
                         .put("Status", status)
                         .put("TTL", service.ttl().toMillis() + "ms")
                         .put("DeregisterCriticalServiceAfter", "1m"));

@@ -21,7 +21,11 @@ public final class UndecodedText {
 
     /** An error message for the first one; null if there is none. */
     public static @Nullable String find(List<String> args, Map<String, String> environment) {
-        for (int i = 0; i < args.size(); i++) {
+        // The launcher itself passes the words after -- to the program of rollcall run.
+        int own = System.getProperty("rollcall.program") != null && args.contains("--")
+                ? args.indexOf("--")
+                : args.size();
+        for (int i = 0; i < own; i++) {
             if (isDamaged(args.get(i), "cmdline", "")) {
                 return "argument " + (i + 1) + reason();
             }

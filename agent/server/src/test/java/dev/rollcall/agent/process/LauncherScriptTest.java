@@ -29,7 +29,7 @@ class LauncherScriptTest {
     void install() throws IOException {
         Files.copy(SCRIPTS.resolve("rollcall"), home.resolve("rollcall"));
         Files.createDirectory(home.resolve("lib"));
-        for (String file : List.of("lib/appcds.sh", "lib/jvm-options.awk")) {
+        for (String file : List.of("lib/appcds.sh", "lib/environment.sh", "lib/jvm-options.awk")) {
             Files.copy(SCRIPTS.resolve(file), home.resolve(file));
         }
         Path java = Files.writeString(Files.createDirectory(home.resolve("bin")).resolve("java"), """

@@ -175,8 +175,8 @@ class RunIT {
             JsonObject firstAgent = instances("own").getJsonObject(0).getJsonObject("agent");
 
             run.process
-                    .children()
-                    .filter(child -> child.info().command().orElse("").endsWith("/java"))
+                    .descendants()
+                    .filter(child -> child.info().commandLine().orElse("").contains("--role=client"))
                     .forEach(ProcessHandle::destroyForcibly);
             Await.until(
                     "another agent has it",

@@ -18,11 +18,16 @@ final class RunningCommand implements AutoCloseable {
     private final Path err;
 
     RunningCommand(Path directory, List<String> words) throws IOException {
+        this(directory, List.of(launcher()), words);
+    }
+
+    /** @param starter the command line before the words */
+    RunningCommand(Path directory, List<String> starter, List<String> words) throws IOException {
         out = Files.createTempFile(directory, "out", ".log");
         err = Files.createTempFile(directory, "err", ".log");
-        // A build in the background of a shell ignores SIGINT.
-        List<String> line = new ArrayList<>(List.of("env", "--default-signal=INT", "setsid"));
-        line.add(AgentProcess.currentJar().resolveSibling("rollcall").toString());
+        // A build in the background of a shell ignores SIGINT and SIGQUIT.
+        List<String> line = new ArrayList<>(List.of("env", "--default-signal", "setsid"));
+        line.addAll(starter);
         line.addAll(words);
         ProcessBuilder builder = new ProcessBuilder(line)
                 .directory(directory.toFile())
@@ -33,6 +38,10 @@ final class RunningCommand implements AutoCloseable {
         // With this option, the launcher creates no archive for an agent.
         builder.environment().put("ROLLCALL_JAVA_OPTS", "-Xshare:auto -XX:TieredStopAtLevel=1 -XX:+UseSerialGC");
         process = builder.start();
+    }
+
+    static String launcher() {
+        return AgentProcess.currentJar().resolveSibling("rollcall").toString();
     }
 
     String out() {

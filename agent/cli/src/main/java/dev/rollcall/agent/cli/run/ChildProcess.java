@@ -7,10 +7,13 @@ import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * A process that gets signals only through this one, and does not outlive it. Thread-safe.
@@ -20,31 +23,38 @@ import java.util.concurrent.CompletableFuture;
  * this JVM.
  */
 final class ChildProcess implements AutoCloseable {
+    static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
     private static final String WATCHDOG = """
-            trap '' HUP INT TERM
+            trap '' HUP INT QUIT TERM
             while read -r signal target; do kill -s "$signal" -- "$target" || kill -s "$signal" "$1"; done
             kill -s TERM -- "-$1" || [ "$signal" = ended ] || kill -s TERM "$1"
             """;
 
     private static final boolean HAS_SETSID = candidates("setsid").stream().anyMatch(ChildProcess::isProgram);
 
-    private final Process process;
+    private final long pid;
+    private final long listedPid;
+    private final CompletableFuture<Integer> exit;
     private final OutputStream watchdog;
 
-    private ChildProcess(Process process, OutputStream watchdog) {
-        this.process = process;
-        this.watchdog = watchdog;
+    /** @param listedPid its id in {@code /proc}, which can belong to an outer pid namespace */
+    ChildProcess(long pid, long listedPid, CompletableFuture<Integer> exit) throws IOException {
+        this.pid = pid;
+        this.listedPid = listedPid;
+        this.exit = exit;
+        this.watchdog = new ProcessBuilder(inSession(List.of("/bin/sh", "-c", WATCHDOG, "rollcall-watchdog", "" + pid)))
+                .redirectOutput(Redirect.DISCARD)
+                .redirectError(Redirect.DISCARD)
+                .start()
+                .getOutputStream();
     }
 
     static ChildProcess start(ProcessBuilder builder) throws IOException {
         Process process = builder.command(inSession(builder.command())).start();
         try {
-            Process shell = new ProcessBuilder(
-                            inSession(List.of("/bin/sh", "-c", WATCHDOG, "rollcall-watchdog", "" + process.pid())))
-                    .redirectOutput(Redirect.DISCARD)
-                    .redirectError(Redirect.DISCARD)
-                    .start();
-            return new ChildProcess(process, shell.getOutputStream());
+            return new ChildProcess(
+                    process.pid(), process.pid(), process.onExit().thenApply(Process::exitValue));
         } catch (IOException e) {
             process.destroy();
             throw e;
@@ -71,32 +81,74 @@ final class ChildProcess implements AutoCloseable {
 
     /** Completes with the exit code, which is 128 + n after signal n. */
     CompletableFuture<Integer> exit() {
-        return process.onExit().thenApply(Process::exitValue);
+        return exit;
     }
 
     boolean isAlive() {
-        return process.isAlive();
+        return !exit.isDone();
     }
 
-    /** Sends a signal. INT goes to the process group, as from a terminal: a shell waits for its command to get it too. */
+    boolean ignores(StopSignal signal) {
+        return ProcessStatus.of(listedPid)
+                .filter(status -> status.ignores(signal))
+                .isPresent();
+    }
+
+    /**
+     * Sends a signal to the process, or to its group if it has ended. INT always goes to the group, as from a terminal: a shell
+     * waits for its command to get it too.
+     */
     synchronized void signal(String name) {
-        if (process.isAlive() && !send(name + (name.equals("INT") ? " -" : " ") + process.pid() + "\n")) {
-            if (name.equals("INT") || name.equals("TERM")) {
-                process.destroy();
+        boolean toGroup = name.equals("INT") || !isAlive();
+        if (!send(name + (toGroup ? " -" : " ") + pid + "\n")
+                && List.of("INT", "QUIT", "TERM").contains(name)) {
+            terminate();
+        }
+    }
+
+    /** Stops what is left of the process group after the process has ended, such as the command of a shell. */
+    void stopGroup(StopSignal signal) {
+        List<ProcessStatus> left = group();
+        if (left.stream().anyMatch(member -> member.ignores(signal))) {
+            signal("TERM");
+        } else if (!left.isEmpty() && signal != StopSignal.INT) {
+            // The whole group has had INT, and many programs skip their cleanup at a second signal.
+            signal(signal.name());
+        }
+    }
+
+    /** Returns whether the process group has ended in time. */
+    boolean awaitGroup(Duration timeout) {
+        for (long start = System.nanoTime(); !group().isEmpty(); LockSupport.parkNanos(POLL_NANOS)) {
+            if (Duration.ofNanos(System.nanoTime() - start).compareTo(timeout) > 0) {
+                return false;
             }
         }
+        return true;
+    }
+
+    private List<ProcessStatus> group() {
+        return ProcessStatus.all()
+                .filter(status -> status.group() == listedPid && !status.zombie())
+                .toList();
     }
 
     /** Sends SIGTERM to what is left of the process group. */
     @Override
     public synchronized void close() {
-        if (!process.isAlive()) {
+        if (!isAlive()) {
             send("ended");
         }
         try {
             watchdog.close();
         } catch (IOException killed) {
-            process.destroy();
+            terminate();
+        }
+    }
+
+    private void terminate() {
+        if (isAlive()) {
+            ProcessHandle.of(pid).ifPresent(ProcessHandle::destroy);
         }
     }
 

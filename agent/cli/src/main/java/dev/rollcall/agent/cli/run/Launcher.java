@@ -1,29 +1,25 @@
 package dev.rollcall.agent.cli.run;
 
+import dev.rollcall.net.text.CallerEnvironment;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 
 /** What the launcher script passes to commands that start programs. */
 public final class Launcher {
-    /** The script changes these variables, and passes the values of its caller as properties. */
-    private static final List<String> LOCALE = List.of("LC_ALL", "LC_CTYPE", "LC_MESSAGES");
+    /** The property with the process id of a {@link HeldProgram}. */
+    static final String HELD_PROGRAM = "rollcall.program";
 
     private Launcher() {}
 
-    /** Returns a builder for a program of the user, with the standard streams and the locale that this command was given. */
+    /** Returns a builder for a program of the user, with the standard streams and the environment that this command was given. */
     public static ProcessBuilder program(List<String> command) {
-        ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
-        Map<String, String> environment = builder.environment();
-        for (String name : LOCALE) {
-            String given = System.getProperty("rollcall." + name);
-            if (given != null && given.isEmpty()) {
-                environment.remove(name);
-            } else if (given != null) {
-                environment.put(name, given);
-            }
-        }
-        return builder;
+        return CallerEnvironment.restore(new ProcessBuilder(command).inheritIO());
+    }
+
+    /** Returns the process that the user has started: the script if it stays, otherwise this JVM. */
+    public static ProcessHandle process() {
+        ProcessHandle jvm = ProcessHandle.current();
+        return System.getProperty(HELD_PROGRAM) == null ? jvm : jvm.parent().orElse(jvm);
     }
 
     /** Returns the command that starts Rollcall in the same way as this process. */
