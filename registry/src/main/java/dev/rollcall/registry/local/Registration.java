@@ -19,8 +19,10 @@ import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Compare;
+import io.netty.util.NetUtil;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -303,6 +305,15 @@ final class Registration implements InstanceReconciler.Desired {
         if (stopped || updated == null) {
             return;
         }
+        String address = String.valueOf(updated.address());
+        if ((!started || !address.equals(definition.address())) && isWildcard(address)) {
+            LOG.warn(
+                    "{}/{} is registered at the wildcard address {}, at which clients reach only their own host: set the address of"
+                            + " the service's host",
+                    updated.name(),
+                    updated.id(),
+                    address);
+        }
         if (!updated.equals(definition)) {
             if (started && !Objects.equals(updated.address(), definition.address())) {
                 LOG.info("{}: address changed from {} to {}", name(), definition.address(), updated.address());
@@ -317,6 +328,11 @@ final class Registration implements InstanceReconciler.Desired {
             reconciler.start(isNew);
         }
         statusChanged();
+    }
+
+    private static boolean isWildcard(String address) {
+        InetAddress literal = NetUtil.createInetAddressFromIpAddressString(address);
+        return literal != null && literal.isAnyLocalAddress();
     }
 
     private void statusChanged() {
