@@ -106,6 +106,9 @@ public final class EndpointTable implements Lookup {
         this.parts = new HeldServices.Table(loop, store, model, new Events());
         this.scope = new TableScope(parts, topics, null);
         this.omissions = new OmissionWatch(loop, model, () -> scope.relist());
+        model.onApplied(
+                new DeliberateDeletions(loop, store, protection, () -> publish(model.applyProtection(), false))
+                        ::applied);
         this.takenAddresses = new TakenAddresses(parts, protection, () -> publish(model.applyProtection(), false));
     }
 

@@ -257,6 +257,17 @@ final class MassLossProtection {
         }
     }
 
+    @Nullable
+    Loss find(String service, String id) {
+        ServiceLosses lost = services.get(service);
+        return lost == null ? null : lost.byId.get(id);
+    }
+
+    /** The record of a lost instance has turned out to be deleted on purpose. */
+    void dismiss(Loss loss) {
+        remove(loss, false);
+    }
+
     /** An operator has confirmed that the instances lost so far are gone. */
     void confirmed(String service) {
         ServiceLosses lost = services.get(service);

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,7 @@ final class TableModel {
     private TableSpace space = new TableSpace();
     private volatile long maxBytes = HeapShares.ofThisProcess().libraryTableBytes();
     private volatile long bytes;
+    private Consumer<List<Change>> onApplied = changes -> {};
     private volatile long ordinaryBytes;
     private volatile int ordinaryInstances;
     /** Null unless the table is nearly full. */
@@ -58,6 +60,11 @@ final class TableModel {
     TableModel(MassLossProtection protection, LongSupplier clockMs) {
         this.protection = protection;
         this.losses = new LossTracker(protection, clockMs);
+    }
+
+    /** Sets the listener of {@link #apply}, which runs when the protection has counted the losses. */
+    void onApplied(Consumer<List<Change>> listener) {
+        onApplied = listener;
     }
 
     TableSnapshot snapshot() {
@@ -438,6 +445,7 @@ final class TableModel {
         }
         losses.decide(name -> touched.getOrDefault(name, Collections.emptySortedMap()));
         addProtectionChanges(touched);
+        onApplied.accept(changes);
         return update(revision, touched, indexes);
     }
 
