@@ -26,12 +26,14 @@ import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.agent.net.HostResolver;
+import dev.rollcall.agent.runtime.RuntimeFiles;
 import dev.rollcall.agent.xds.XdsService;
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.history.History;
+import dev.rollcall.registry.local.Handover;
 import dev.rollcall.registry.local.LocalNode;
 import dev.rollcall.registry.local.LocalServicesOptions;
 import dev.rollcall.registry.local.NodeSettings;
@@ -61,6 +63,8 @@ final class Discovery {
     private static final Logger log = LoggerFactory.getLogger(Discovery.class);
     private static final String SAVED_SERVICES = "services.json";
     private static final String USED_SERVICES = "used-services";
+    /** The package creates this file during an upgrade if it cannot run {@code rollcall handover}. */
+    private static final String HANDOVER_FILE = "rollcall-handover";
     /** Lookups of this many checks that are registered at runtime can run in parallel. */
     private static final int RUNTIME_CHECKS = 8;
 
@@ -354,9 +358,18 @@ final class Discovery {
                 });
     }
 
-    /** Drains and deregisters the services, and leaves the list of agents. Never fails. */
+    /** Drains and deregisters the services and leaves the list of agents, or hands them over. Never fails. */
     Future<Void> stop() {
-        return Future.join(operations.stop(), registry.stop()).mapEmpty();
+        Future<?> announced = RuntimeFiles.find(System.getenv("RUNTIME_DIRECTORY"), HANDOVER_FILE)
+                        .isEmpty()
+                ? Future.succeededFuture()
+                : registry.services()
+                        .handover()
+                        .announce(Handover.DEFAULT_TIME)
+                        .onFailure(cause -> log.warn("{}", cause.getMessage()));
+        return announced
+                .transform(done -> Future.join(operations.stop(), registry.stop()))
+                .mapEmpty();
     }
 
     /** Closes what is left after the registry and the history have stopped. */

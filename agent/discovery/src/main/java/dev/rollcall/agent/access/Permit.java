@@ -14,6 +14,7 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -65,12 +66,36 @@ public final class Permit {
 
     /** Returns the elements whose service the caller may write. Fails if there are some, and it may write none. */
     public <T> Future<List<T>> requireAny(List<T> elements, Function<T, String> service) {
-        return select(elements, service).map(own -> {
-            if (own.isEmpty() && !elements.isEmpty()) {
-                throw gate.denial(context, rights, Rights.Action.WRITE, service.apply(elements.get(0)));
-            }
-            return own;
-        });
+        return select(elements, service)
+                .compose(own -> own.isEmpty() && !elements.isEmpty()
+                        ? deny(service.apply(elements.get(0)))
+                        : Future.succeededFuture(own));
+    }
+
+    /** Like {@link #require}, for services that the request has not named, and whose names the caller may not know. */
+    public Future<Void> requireAffected(List<String> services) {
+        return select(services, Function.identity())
+                .map(Set::copyOf)
+                .compose(own -> services.stream()
+                        .filter(service -> !own.contains(service))
+                        .findFirst()
+                        .map(this::<Void>deny)
+                        .orElseGet(Future::succeededFuture));
+    }
+
+    /** The error names the service only if the caller may read it. */
+    private <T> Future<T> deny(String service) {
+        return rights.allows(Rights.Action.READ, service)
+                .otherwise(false)
+                .compose(
+                        readable -> Future.failedFuture(
+                                readable
+                                        ? gate.denial(context, rights, Rights.Action.WRITE, service)
+                                        : gate.refuse(
+                                                context,
+                                                403,
+                                                rights.user(),
+                                                "Permission denied: this needs write permission for each service that it changes")));
     }
 
     /** Whether the caller may write every service that this agent can ever register. */

@@ -73,6 +73,10 @@ class OpenApiIT {
             GET /v1/agent
             POST /v1/agent/drain
             POST /v1/agent/drain {'undo':true}
+            POST /v1/agent/drain {'untilRestart':true}
+            POST /v1/agent/drain {'undo':true}
+            POST /v1/agent/handover {'for':'5s'}
+            POST /v1/agent/handover {'undo':true}
             POST /v1/agent/reload
             POST /v1/services/web/confirm
             GET /v1/history?limit=1&since=1h&until=0s&before=1000000
@@ -266,6 +270,7 @@ class OpenApiIT {
                         "POST /dns-query x",
                         "POST /v1/agent/drain []",
                         "POST /v1/agent/reload {'file':'x'}",
+                        "POST /v1/agent/handover {'for':'2h'}",
                         "POST /v1/external {'service':'web'}",
                         "POST " + INSTANCE + "/override {}"),
                 404,

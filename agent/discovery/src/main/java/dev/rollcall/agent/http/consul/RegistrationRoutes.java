@@ -74,7 +74,7 @@ final class RegistrationRoutes {
                         () -> byLabel.apply(label)
                                 .compose(same ->
                                         // The registration replaces those with the same id.
-                                        permit.require(same.stream()
+                                        permit.requireAffected(same.stream()
                                                         .map(LocalViews::name)
                                                         .toList())
                                                 .compose(owner -> register(permit, definition, !replace, same)))));
@@ -161,11 +161,12 @@ final class RegistrationRoutes {
                     if (all.isEmpty() || (agentMode && !enable)) {
                         throw permit.notOwnerOfAgent();
                     }
-                    return permit.require(all.stream().map(LocalViews::name).toList())
+                    return permit.requireAffected(
+                                    all.stream().map(LocalViews::name).toList())
                             .compose(owner -> Future.join(all.stream()
                                     .map(LocalService::instance)
                                     .map(each -> services(context)
-                                            .setMaintenance(each.service(), each.id(), enable, reason(context)))
+                                            .setTeamMaintenance(each.service(), each.id(), enable, reason(context)))
                                     .toList()))
                             .mapEmpty();
                 }));

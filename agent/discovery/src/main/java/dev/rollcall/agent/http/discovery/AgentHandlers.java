@@ -12,6 +12,7 @@ import dev.rollcall.agent.http.Problem;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.local.DrainCancelledException;
+import dev.rollcall.registry.local.Handover;
 import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.local.UnknownServiceException;
 import dev.rollcall.registry.table.EndpointTable;
@@ -21,16 +22,18 @@ import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Handlers for the local services of this agent: status and draining. */
+/** Handlers for the local services of this agent: status, draining and handover. */
 final class AgentHandlers {
     static final int MAX_BODY_BYTES = 16 * 1024;
-    private static final Set<String> DRAIN_FIELDS = Set.of("service", "undo");
+    private static final Set<String> DRAIN_FIELDS = Set.of("service", "undo", "untilRestart");
+    private static final List<String> HANDOVER_FIELDS = List.of("for", "undo");
 
     private final LocalServices services;
     private final EndpointTable table;
@@ -82,9 +85,16 @@ final class AgentHandlers {
         Future<List<String>> affected = service != null
                 ? Future.succeededFuture(List.of(service))
                 : services.list().map(all -> all.stream().map(LocalViews::name).toList());
-        Function<@Nullable String, Future<Void>> change =
-                name -> undo ? requested.undrain(name) : wait ? requested.drainAndWait(name) : requested.drain(name);
-        affected.compose(names -> permit.require(names)
+        Function<@Nullable String, Future<Void>> change = name -> {
+            if (undo) {
+                return requested.undrain(name);
+            }
+            if (body.getBoolean("untilRestart", false)) {
+                return requested.drainUntilRestart(name, wait);
+            }
+            return wait ? requested.drainAndWait(name) : requested.drain(name);
+        };
+        affected.compose(names -> (service != null ? permit.require(names) : permit.requireAffected(names))
                         .compose(owner -> service != null ? Future.succeededFuture(true) : permit.ownsAgent())
                         // Another team may have registered a service since the check.
                         .compose(asRequested -> asRequested
@@ -100,6 +110,26 @@ final class AgentHandlers {
                 .onFailure(cause -> sendError(context, cause));
     }
 
+    void handover(RoutingContext context, Buffer received) {
+        RequestBody body = RequestBody.parse(received.length() == 0 ? Buffer.buffer("{}") : received, HANDOVER_FIELDS);
+        if (context.queryParams().contains("for") || (body.flag("undo") && body.has("for"))) {
+            throw RequestBody.invalid("send the body {\"for\":\"60s\"}, {\"undo\":true}, or none");
+        }
+        Duration time = body.duration("for", Handover.DEFAULT_TIME);
+        Permit permit = Permit.of(context);
+        permit.ownsAgent()
+                .compose(owner -> {
+                    if (!owner) {
+                        throw permit.notOwnerOfAgent();
+                    }
+                    JsonObject result = JsonObject.of("agent", agent.id());
+                    return body.flag("undo")
+                            ? services.handover().cancel().map(result)
+                            : services.handover().announce(time).map(until -> result.put("until", until.toString()));
+                })
+                .onComplete(result -> DiscoveryRoutes.json(context, result), context::fail);
+    }
+
     /**
      * Parses the body of a drain request. Unknown fields are rejected, so that a misspelt "service" does not drain all.
      */
@@ -110,7 +140,8 @@ final class AgentHandlers {
         try {
             JsonObject json = new JsonObject(body);
             boolean typed = (!json.containsKey("service") || json.getValue("service") instanceof String)
-                    && (!json.containsKey("undo") || json.getValue("undo") instanceof Boolean);
+                    && (!json.containsKey("undo") || json.getValue("undo") instanceof Boolean)
+                    && (!json.containsKey("untilRestart") || json.getValue("untilRestart") instanceof Boolean);
             if (typed && DRAIN_FIELDS.containsAll(json.fieldNames())) {
                 return json;
             }
@@ -118,7 +149,8 @@ final class AgentHandlers {
             // Handled by the error response below.
         }
         throw new RejectedException(
-                400, "invalid body: send {\"service\":\"orders\"}, {\"undo\":true}, both, or nothing");
+                400,
+                "invalid body: send {\"service\":\"orders\"}, {\"undo\":true}, {\"untilRestart\":true}, several of these, or nothing");
     }
 
     private static void sendError(RoutingContext context, Throwable cause) {

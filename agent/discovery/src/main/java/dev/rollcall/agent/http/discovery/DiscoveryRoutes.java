@@ -138,8 +138,8 @@ public final class DiscoveryRoutes {
         get(router, gate, "/v1/agent", agent::show);
         get(router, gate, "/resolve", this::resolve);
         post(router, "/v1/agent/drain", context -> withBody(context, body -> agent.drain(context, body)));
-router.post("/v1/agent/handover").failureHandler(InstanceRoutes::fail);
-post(router, "/v1/agent/handover", context -> withBody(context, body -> agent.handover(context, body)));
+        router.post("/v1/agent/handover").failureHandler(InstanceRoutes::fail);
+        post(router, "/v1/agent/handover", context -> withBody(context, body -> agent.handover(context, body)));
         post(router, "/v1/services/:name/confirm", losses::confirm);
     }
 
