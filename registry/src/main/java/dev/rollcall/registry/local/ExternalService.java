@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +60,8 @@ public record ExternalService(
     /** One agent runs the checks of all teams. */
     private static final Duration MIN_INTERVAL = Duration.ofMillis(100);
 
+    private static final Pattern WITHOUT_HOST = Pattern.compile("([A-Za-z]+://)?(?=:[^:/@]+(/|$))");
+
     private static final Pattern SECRET_HEADER =
             Pattern.compile("auth|cookie|token|key|secret", Pattern.CASE_INSENSITIVE);
 
@@ -86,6 +89,24 @@ public record ExternalService(
     public ExternalService on(String address, NodeState state) {
         boolean moves = !address.isEmpty() && nodeAddress.equals(definition.address());
         return new ExternalService(moves ? definition.withAddress(address) : definition, node, address, user, state);
+    }
+
+    /**
+     * Completes the target of a check that has a port and no host, such as {@code tcp://:9000}. The default, {@code localhost}, would be a voter.
+     *
+     * @param address of the service; empty if it is unknown
+     */
+    public static String targetAt(String address, String target) {
+        Matcher start = WITHOUT_HOST.matcher(target);
+        if (!start.lookingAt()) {
+            return target;
+        }
+        if (address.isEmpty()) {
+            throw new InvalidServiceException(
+                    "the check of an external service needs a host: add one, or send the service with its address");
+        }
+        String host = HostPort.requireHost("address", address);
+        return start.group() + (host.contains(":") ? "[" + host + "]" : host) + target.substring(start.end());
     }
 
     private static void requireAllowed(CheckDefinition check) {

@@ -48,8 +48,9 @@ final class RegisterCommand extends RemoteCommand {
     @Option(
             names = "--check",
             paramLabel = "URL",
-            description = "health check: http://.., https://.., tcp://host:port, tls://host:port, grpc://.. or"
-                    + " grpcs://..; can be repeated. Without one, the instance is always passing")
+            description =
+                    "health check: http://.., https://.., tcp://host:port, tls://host:port, grpc://.. or"
+                            + " grpcs://..; can be repeated. The default host is --address. Without a check, the instance is always passing")
     private List<String> checks = new ArrayList<>();
 
     @Option(names = "--check-interval", paramLabel = "TIME", description = "time between checks, like 10s")

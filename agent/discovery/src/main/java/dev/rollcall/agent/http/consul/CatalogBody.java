@@ -7,11 +7,13 @@ import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.ServiceDefinition;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -48,7 +50,7 @@ record CatalogBody(
         if (single.isSet()) {
             given.add(0, single);
         }
-        ServiceDefinition service = service(body.object("Service"), name);
+        ServiceDefinition service = service(body.object("Service"), name, node.address());
         body.ignore("Locality");
         body.refuseUnread();
         String serviceId = service != null
@@ -61,7 +63,10 @@ record CatalogBody(
         List<CheckDefinition> checks = new ArrayList<>(service == null ? List.of() : service.checks());
         List<NodeState.Check> nodeChecks = new ArrayList<>();
         for (JsonBody each : given) {
-            CheckDefinition check = check(each, serviceId);
+            CheckDefinition check = check(
+                    each,
+                    serviceId,
+                    service == null ? "" : Objects.requireNonNullElse(service.address(), node.address()));
             if (each.text("ServiceID").isEmpty() && check.action().equals(ExternalService.FIXED_STATUS)) {
                 nodeChecks.add(new NodeState.Check(
                         check.id(),
@@ -80,7 +85,7 @@ record CatalogBody(
         return new CatalogBody(node, keepNode, service, serviceId, checks, nodeChecks);
     }
 
-    private static @Nullable ServiceDefinition service(JsonObject json, String node) {
+    private static @Nullable ServiceDefinition service(JsonObject json, String node, String nodeAddress) {
         if (!new JsonBody(json).isSet()) {
             return null;
         }
@@ -89,6 +94,13 @@ record CatalogBody(
         if (isNative) {
             json.remove("Connect");
         }
+        JsonBody fields = new JsonBody(json);
+        String address = fields.text("Address").isEmpty() ? nodeAddress : fields.text("Address");
+        json.forEach(field -> {
+            if (field.getKey().matches("(?i)checks?")) {
+                completeTargets(field.getValue(), address);
+            }
+        });
         ServiceDefinition service = ServiceBody.parse(new JsonBody(json), node);
         return isNative
                 ? service.withConsul(new JsonObject(service.consul())
@@ -98,7 +110,7 @@ record CatalogBody(
     }
 
     /** A check with a definition is run; one without has the status that the client sets. */
-    private static CheckDefinition check(JsonBody body, String serviceId) {
+    private static CheckDefinition check(JsonBody body, String serviceId, String address) {
         if (!List.of("", serviceId).contains(body.text("ServiceID"))) {
             throw new InvalidServiceException(
                     "the checks of one request have to belong to one service: send a request for each");
@@ -114,6 +126,7 @@ record CatalogBody(
                 fields.put(field.getKey(), field.getValue());
             }
         });
+        completeTargets(fields, address);
         boolean probed = new JsonBody(fields).isSet();
         String notes = !probed && !body.text("Output").isEmpty() ? body.text("Output") : body.text("Notes");
         fields.put("Name", body.text("Name")).put("Notes", notes).put("Status", body.text("Status"));
@@ -138,6 +151,18 @@ record CatalogBody(
                         .build();
     }
 
+    /** Adds the address to the targets without a host, in a check or a list of checks. */
+    private static void completeTargets(@Nullable Object checks, String address) {
+        if (checks instanceof JsonArray list) {
+            list.forEach(check -> completeTargets(check, address));
+        } else if (checks instanceof JsonObject check) {
+            check.getMap()
+                    .replaceAll((name, value) -> name.matches("(?i)http|tcp|grpc") && value instanceof String target
+                            ? ExternalService.targetAt(address, target)
+                            : value);
+        }
+    }
+
     /** Returns the node after this request. As in Consul, it keeps the checks that the request does not name. */
     ExternalNode after(Optional<ExternalNode> stored) {
         ExternalNode base = keepNode ? stored.orElse(node) : node;
@@ -155,5 +180,17 @@ record CatalogBody(
         }
         checks.forEach(check -> all.put(check.id(), check));
         return List.copyOf(all.values());
+    }
+
+    /** Returns the service after this request, on its node. */
+    ExternalService serviceAfter(@Nullable ExternalService earlier, ExternalNode host, String user) {
+        ServiceDefinition definition = Objects.requireNonNull(service).withChecks(checksAfter(earlier));
+        boolean inherits = definition.address() == null && !host.address().isEmpty();
+        return new ExternalService(
+                inherits ? definition.withAddress(host.address()) : definition,
+                node.name(),
+                host.address(),
+                user,
+                host.state());
     }
 }

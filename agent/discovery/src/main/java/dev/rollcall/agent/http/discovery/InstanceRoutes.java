@@ -204,7 +204,7 @@ public final class InstanceRoutes {
         body.list("tags", String.class, "a list of texts").stream().distinct().forEach(definition::tag);
         body.texts("meta").forEach(definition::meta);
         for (JsonObject json : body.list("checks", JsonObject.class, "a list of objects")) {
-            definition.check(check(new RequestBody(json, CHECK_FIELDS)));
+            definition.check(check(new RequestBody(json, CHECK_FIELDS), body.text("address")));
         }
 
         Permit permit = Permit.of(context);
@@ -216,14 +216,14 @@ public final class InstanceRoutes {
                 .map(InstanceRecord::encode);
     }
 
-    private static CheckDefinition check(RequestBody check) {
+    private static CheckDefinition check(RequestBody check, String address) {
         String target = check.text("target");
         if (!target.contains("://")) {
             throw RequestBody.invalid(
                     "the check of an external service is a URL with http, https, tcp, tls, grpc or grpcs;"
                             + " commands and TTLs are refused, because any voter may run the check");
         }
-        return CheckDefinition.of(CheckAction.parse(target))
+        return CheckDefinition.of(CheckAction.parse(ExternalService.targetAt(address, target)))
                 .interval(check.duration("interval", CheckDefinition.DEFAULT_INTERVAL))
                 .timeout(check.duration("timeout", CheckDefinition.DEFAULT_TIMEOUT))
                 .build();
