@@ -122,9 +122,7 @@ final class ImportCommand implements Runnable {
                 description = "replace what differs in Rollcall, except locked keys, and name each item")
         private boolean overwrite;
 
-        @Option(
-                names = "--dry-run",
-                description = "write nothing, and report what would be copied if Rollcall accepts it")
+        @Option(names = "--dry-run", description = "write nothing, and report what would be copied or refused")
         private boolean dryRun;
 
         @Override

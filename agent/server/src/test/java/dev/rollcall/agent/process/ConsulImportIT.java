@@ -18,9 +18,11 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -109,6 +111,15 @@ class ConsulImportIT {
                         .map(JsonObject.class::cast)
                         .map(key -> key.getString("Key") + " " + key.getValue("Flags") + " " + key.getString("Value"))
                         .toList();
+    }
+
+    private String stored(String prefix) {
+        return http
+                .etcd(Who.LOCAL, agent, "kv/range", "{" + Callers.range(prefix) + "}")
+                .getJsonArray("kvs", new JsonArray())
+                .stream()
+                .map(pair -> new String(Base64.getDecoder().decode(((JsonObject) pair).getString("value", "")), UTF_8))
+                .collect(Collectors.joining());
     }
 
     private static void assertContains(String text, String... expected) {
@@ -235,9 +246,15 @@ class ConsulImportIT {
                 consul,
                 register + node + ",'Service':{'Service':'api','Address':'127.0.0.1','Port':" + agent + "},"
                         + "'Check':{'CheckID':'tcp','Name':'tcp','ServiceID':'api','Definition':{'TCP':'127.0.0.1:"
-                        + agent + "','Interval':'1s'}}}");
+                        + agent + "','Interval':'1s','DeregisterCriticalServiceAfter':'77s'}}}");
         ok(consul, register + "'Node':'bare','Address':'127.0.0.11'}");
+        assertContains(
+                run(0, "--dry-run"),
+                "services: 2 to copy",
+                "DeregisterCriticalServiceAfter of checks: 1 (rds 1/api/tcp)");
+        assertEquals("", stored("rollcall/"));
         assertContains(run(0), "external nodes: 2 copied", "external services: 2 copied", "rds 1/db-1/lag");
+        assertFalse(stored("rollcall/external/api/").contains("77000"));
         JsonObject db = new JsonArray(ok(agent, "GET /v1/health/service/db")).getJsonObject(0);
         JsonObject original = new JsonArray(ok(consul, "GET /v1/health/service/db")).getJsonObject(0);
         for (String field : List.of(
@@ -278,6 +295,7 @@ class ConsulImportIT {
                         + ",'Service':{'Service':'secret'},'Check':{'CheckID':'s','Name':'s','ServiceID':'secret',"
                         + "'Definition':{'HTTP':'http://127.0.0.1:" + agent
                         + "/','Header':{'Authorization':['x']},'Interval':'1s'}}}");
+        assertContains(run(1, "--dry-run"), "service 'rds 1/secret' is left out: 400");
         assertContains(run(1), "service 'rds 1/secret' is left out: 400");
     }
 
@@ -309,6 +327,7 @@ class ConsulImportIT {
                 "CONSUL_HTTP_TOKEN_FILE",
                 Files.writeString(directory.resolve("token"), "\uFEFF" + TOKEN + "\r\n")
                         .toString());
+        assertContains(run(1, "--dry-run"), "give a token");
         assertContains(run(1), "give a token");
         String output = run(0, root);
         assertContains(output, "keys: 1 copied", "ACL tokens");

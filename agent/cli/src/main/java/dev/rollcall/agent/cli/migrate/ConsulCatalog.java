@@ -6,7 +6,9 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +31,13 @@ final class ConsulCatalog {
     private static final List<String> CHECK_FIELDS =
             List.of("CheckID", "Name", "Status", "Notes", "Output", "ServiceID", "Definition");
 
+    private static final String DEREGISTER_AFTER = "DeregisterCriticalServiceAfter";
+    private static final String DRY_RUN = "RollcallDryRun";
+
+    /** The limits of a cluster. An agent sees each item of a dry run alone, so the sum is counted here. */
+    private static final Map<Kind, Integer> LIMITS = Map.of(Kind.SERVICE, 1_000, Kind.NODE, 2_000);
+
+    private final Map<Kind, Integer> planned = new ConcurrentHashMap<>();
     private final ConsulImport job;
     private final ImportReport report;
 
@@ -88,6 +97,9 @@ final class ConsulCatalog {
     }
 
     void copy(Workers workers) {
+        if (job.dryRun() && job.rollcall().get("/v1/external") instanceof JsonObject existing) {
+            planned.put(Kind.SERVICE, existing.getJsonArray("instances").size());
+        }
         job.consul()
                 .forEachObject("/v1/catalog/nodes?consistent", node -> workers.submit(() -> copy(text(node, "Node"))));
         workers.await();
@@ -159,26 +171,49 @@ final class ConsulCatalog {
                 ? Outcome.UNCHANGED
                 : !exists ? Outcome.COPIED : job.overwrite() ? Outcome.REPLACED : Outcome.DIFFERENT;
         String reason = "";
-        if (!job.dryRun() && (outcome == Outcome.COPIED || outcome == Outcome.REPLACED)) {
+        if (outcome == Outcome.COPIED || outcome == Outcome.REPLACED) {
             request.put(
                     "Checks",
-                    new JsonArray(checks.stream()
-                            .map(check -> only(check, CHECK_FIELDS))
-                            .toList()));
-            ConsulApi.Response response = job.rollcall()
-                    .put("/v1/catalog/register", request.toBuffer().getBytes());
+                    new JsonArray(
+                            checks.stream().map(check -> copyOf(check, name)).toList()));
+            ConsulApi.Response response = send(request.put(DRY_RUN, job.dryRun()), name);
             outcome = response.ok() ? outcome : Outcome.REFUSED;
             reason = response.reason();
         }
+        int limit = Objects.requireNonNull(LIMITS.get(kind));
+        if (job.dryRun() && outcome == Outcome.COPIED && planned.merge(kind, 1, Integer::sum) > limit) {
+            outcome = Outcome.REFUSED;
+            reason = "a cluster has at most " + limit + " external " + kind.plural;
+        }
         report.add(kind, name, outcome, reason);
         for (JsonObject check : outcome == Outcome.REFUSED ? List.<JsonObject>of() : checks) {
-            if (!isRun(check)) {
-                report.note(
-                        "checks that keep their status until a client registers them again",
-                        name + "/" + text(check, "CheckID"));
-            }
+            report.note(
+                    isRun(check)
+                            ? "checks that a voter runs, so that each voter has to reach their targets"
+                            : "checks that keep their status until a client registers them again",
+                    name + "/" + text(check, "CheckID"));
         }
         return outcome;
+    }
+
+    private ConsulApi.Response send(JsonObject request, String name) {
+        ConsulApi.Response response =
+                job.rollcall().put("/v1/catalog/register", request.toBuffer().getBytes());
+        if (job.dryRun() && response.body().contains(DRY_RUN)) {
+            report.note("items that may be refused, which an agent before 0.3.0 cannot tell", name);
+            return new ConsulApi.Response(200, "");
+        }
+        return response;
+    }
+
+    /** Consul itself does not run the checks of its catalog. Rollcall does, and would delete a service that nothing registers again. */
+    private JsonObject copyOf(JsonObject check, String owner) {
+        JsonObject copy = only(check, CHECK_FIELDS).copy();
+        Object limit = object(copy, "Definition").remove(DEREGISTER_AFTER);
+        if (limit != null && !List.of("", "0", "0s").contains(limit.toString())) {
+            report.leaveOut("the setting " + DEREGISTER_AFTER + " of checks", owner + "/" + text(check, "CheckID"));
+        }
+        return copy;
     }
 
     /** Whether the definition of a check has a target. */

@@ -69,10 +69,11 @@ final class ConsulKeys {
             report.add(Kind.KEY, key, Outcome.REFUSED, "its name is not UTF-8, so Consul does not list it as it is");
             return;
         }
-        ConsulApi.Response created = job.dryRun() ? null : write(entry, 0);
-        if (created != null && !created.ok()) {
+        // No key has the highest index, so a dry run gets the refusals of a write without its effect.
+        ConsulApi.Response created = write(entry, job.dryRun() ? Long.MAX_VALUE : 0);
+        if (!created.ok()) {
             report.add(Kind.KEY, key, Outcome.REFUSED, created.reason());
-        } else if (created != null && isTrue(created)) {
+        } else if (isTrue(created)) {
             report.add(Kind.KEY, key, Outcome.COPIED, "");
         } else {
             report.add(Kind.KEY, key, compare(entry), "");

@@ -12,6 +12,7 @@ import dev.rollcall.registry.local.ExternalNodes;
 import dev.rollcall.registry.local.ExternalService;
 import dev.rollcall.registry.local.ExternalServices;
 import dev.rollcall.registry.local.RequestFailedException;
+import dev.rollcall.registry.local.StoreWriter;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InvalidServiceException;
@@ -42,11 +43,16 @@ final class ExternalRoutes {
     }
 
     void register(RoutingContext context) {
-        CatalogBody body = CatalogBody.parse(body(context));
+        JsonBody fields = body(context);
+        // This is no parameter, because 0.2.0 would ignore that, and write.
+        boolean dryRun = fields.flag("RollcallDryRun");
+        CatalogBody body = CatalogBody.parse(fields);
         ServiceDefinition service = body.service();
         Permit permit = Permit.of(context);
         String name = body.node().name();
-        if (service != null) {
+        if (dryRun) {
+            respond(context, rehearse(permit, body));
+        } else if (service != null) {
             respond(
                     context,
                     permit.require(List.of(service.name()))
@@ -70,6 +76,35 @@ final class ExternalRoutes {
         }
     }
 
+    /** Fails as the registration of a service or a node would, and writes nothing. */
+    private Future<?> rehearse(Permit permit, CatalogBody body) {
+        ServiceDefinition service = body.service();
+        String name = body.node().name();
+        if (service == null && !body.serviceId().isEmpty()) {
+            throw new InvalidServiceException("RollcallDryRun needs the Service of these checks");
+        }
+        if (service == null) {
+            return permit.requireAll()
+                    .compose(owner -> nodes.change(
+                            name, stored -> Optional.of(body.after(stored)), withoutEffect(permit.nodeWriter())));
+        }
+        return permit.require(List.of(service.name()))
+                .compose(owner -> nodes.read(name))
+                .compose(stored -> known(permit, body, service.name(), stored))
+                .compose(known -> external.register(
+                        service.name(),
+                        String.valueOf(service.id()),
+                        earlier -> body.serviceAfter(earlier, body.after(known), permit.userOrAgent()),
+                        withoutEffect(permit.writer(service.name()))));
+    }
+
+    /** The store checks permissions and space also for a write whose condition is false. */
+    private static StoreWriter withoutEffect(StoreWriter writer) {
+        return (conditions, operations) -> writer.write(
+                        List.of(new KeyValue.Compare(conditions.get(0).key(), Long.MAX_VALUE)), operations)
+                .map(new KeyValue.TxnResult(true, 0, List.of()));
+    }
+
     /** Returns whether the node has changed. */
     private Future<Boolean> writeNode(Permit permit, CatalogBody body) {
         return changeNode(permit, body.node().name(), stored -> Optional.of(body.after(stored)));
@@ -88,18 +123,11 @@ final class ExternalRoutes {
         return nodes.read(name)
                 .compose(before -> known(permit, body, service.name(), before).compose(known -> {
                     ExternalNode node = body.after(known);
-                    return define(permit, service.name(), String.valueOf(service.id()), earlier -> {
-                                ServiceDefinition definition = service.withChecks(body.checksAfter(earlier));
-                                return new ExternalService(
-                                        service.address() == null
-                                                        && !node.address().isEmpty()
-                                                ? definition.withAddress(node.address())
-                                                : definition,
-                                        name,
-                                        node.address(),
-                                        permit.userOrAgent(),
-                                        node.state());
-                            })
+                    return define(
+                                    permit,
+                                    service.name(),
+                                    String.valueOf(service.id()),
+                                    earlier -> body.serviceAfter(earlier, node, permit.userOrAgent()))
                             .compose(defined -> !ownsNode
                                     ? Future.succeededFuture()
                                     : (onlyService
