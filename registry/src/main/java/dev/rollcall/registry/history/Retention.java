@@ -1,6 +1,6 @@
 package dev.rollcall.registry.history;
 
-import dev.rollcall.registry.model.ServiceShares;
+import dev.rollcall.registry.model.BudgetShares;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ final class Retention {
     static final int MAX_TIMELINE_EVENTS = 5_000;
 
     private final Map<String, Blocks> services = new HashMap<>();
-    private final ServiceShares shares = new ServiceShares();
+    private final BudgetShares shares = new BudgetShares();
     private int events;
 
     /** The blocks of a service, oldest first. */
@@ -107,7 +107,7 @@ final class Retention {
     }
 
     private Blocks largest() {
-        ServiceShares.Largest largest = shares.largest();
+        BudgetShares.Largest largest = shares.largest();
         return first(Comparator.comparing((Blocks blocks) -> largest == null || !largest.includes(blocks.service))
                 .thenComparingInt(blocks -> -blocks.events));
     }

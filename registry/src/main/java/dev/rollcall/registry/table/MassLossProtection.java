@@ -1,8 +1,8 @@
 package dev.rollcall.registry.table;
 
 import dev.rollcall.registry.check.CheckResult.Outcome;
+import dev.rollcall.registry.model.BudgetShares;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.model.ServiceShares;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.table.ServiceLosses.Loss;
 import java.util.ArrayList;
@@ -44,7 +44,7 @@ final class MassLossProtection {
     private final Map<String, Set<Loss>> lossesByAddress = new HashMap<>();
 
     private final StoredAddresses stored = new StoredAddresses();
-    private final ServiceShares shares = new ServiceShares();
+    private final BudgetShares shares = new BudgetShares();
 
     private final Set<String> changed = new HashSet<>();
     private List<Instance> added = new ArrayList<>();

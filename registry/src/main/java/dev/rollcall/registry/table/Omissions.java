@@ -1,5 +1,6 @@
 package dev.rollcall.registry.table;
 
+import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePSet;
 
 /**
@@ -7,10 +8,11 @@ import org.pcollections.TreePSet;
  *
  * @param count estimate of their number
  * @param services the services that they belong to, up to {@link #MAX_SERVICES} in a table of all services
- * @param anyService whether they belong to further services
+ * @param furtherPrefix common prefix of the further services that they belong to; null if all are named
  */
-record Omissions(long count, TreePSet<String> services, boolean anyService) {
-    static final Omissions NONE = new Omissions(0, TreePSet.empty(), false);
+record Omissions(
+        long count, TreePSet<String> services, @Nullable String furtherPrefix) {
+    static final Omissions NONE = new Omissions(0, TreePSet.empty(), null);
     static final int MAX_SERVICES = 1_000;
 
     boolean isEmpty() {
@@ -18,13 +20,13 @@ record Omissions(long count, TreePSet<String> services, boolean anyService) {
     }
 
     boolean concern(String service) {
-        return anyService || services.contains(service);
+        return (furtherPrefix != null && service.startsWith(furtherPrefix)) || services.contains(service);
     }
 
     /** Returns the omissions of the other services. All have to be named. */
     Omissions without(String service) {
         TreePSet<String> others = services.minus(service);
-        return others.isEmpty() ? NONE : new Omissions(count * others.size() / services.size(), others, false);
+        return others.isEmpty() ? NONE : new Omissions(count * others.size() / services.size(), others, null);
     }
 
     /**
@@ -33,9 +35,15 @@ record Omissions(long count, TreePSet<String> services, boolean anyService) {
      */
     Omissions with(String service, long change, int maxServices) {
         if (concern(service)) {
-            return new Omissions(count + change, services, anyService);
+            return new Omissions(count + change, services, furtherPrefix);
         }
-        boolean full = services.size() >= maxServices;
-        return new Omissions(count + change, full ? services : services.plus(service), full);
+        if (services.size() < maxServices) {
+            return new Omissions(count + change, services.plus(service), null);
+        }
+        String prefix = furtherPrefix == null ? service : furtherPrefix;
+        while (!service.startsWith(prefix)) {
+            prefix = prefix.substring(0, prefix.length() - 1);
+        }
+        return new Omissions(count + change, services, prefix);
     }
 }

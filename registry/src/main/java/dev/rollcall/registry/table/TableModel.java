@@ -1,9 +1,9 @@
 package dev.rollcall.registry.table;
 
 import dev.rollcall.net.heap.HeapShares;
+import dev.rollcall.registry.model.BudgetShares;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.registry.model.ServiceShares;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.table.RecordReader.InstanceName;
@@ -50,7 +50,7 @@ final class TableModel {
     private volatile long ordinaryBytes;
     private volatile int ordinaryInstances;
     /** Null unless the table is nearly full. */
-    private volatile ServiceShares.@Nullable Largest largest;
+    private volatile BudgetShares.@Nullable Largest largest;
     /** Changed instances in the lists of single services that are being read. */
     private long loadingBytes;
 
@@ -111,7 +111,7 @@ final class TableModel {
 
     /** Whether the table is nearly full, and another service would give way to this one. Thread-safe. */
     boolean makesRoomFor(String service) {
-        ServiceShares.Largest other = largest;
+        BudgetShares.Largest other = largest;
         return other != null && !other.includes(service);
     }
 
@@ -258,13 +258,17 @@ final class TableModel {
             return true;
         }
 
-        /** The largest service of a long list leaves the last eighth of the spare memory to the others. */
+        /** In a long list, large services leave the last eighth of the spare memory to the others. */
         private boolean fitsBesideContent(String name, long size) {
             long needed = size + (service == null ? changedBytes : loadingBytes);
             reclaim(name, needed);
             long reserve = spareBytes() / 8;
-            return needed <= spareBytes() - reserve
-                    || (needed <= spareBytes() && (changedBytes <= reserve || !listedSpace.isLargest(name)));
+            if (needed <= spareBytes() - reserve || changedBytes <= reserve) {
+                return needed <= spareBytes();
+            }
+            return needed <= spareBytes()
+                    && listedSpace.shares().of(name) <= maxBytes / 8
+                    && !listedSpace.isLargest(name);
         }
 
         private void remove(Instance displaced) {

@@ -1,8 +1,8 @@
 package dev.rollcall.registry.table;
 
+import dev.rollcall.registry.model.BudgetShares;
 import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.model.ServiceShares;
 import java.util.Comparator;
 import java.util.SortedMap;
 import java.util.TreeSet;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Counts the memory of the stored instances in a table, and decides which are left out. In a full table, the largest service
- * gives way (see {@link ServiceShares}), and then large instances give way to ordinary ones. Otherwise instances stay in the order of
+ * gives way (see {@link BudgetShares}), and then large instances give way to ordinary ones. Otherwise instances stay in the order of
  * their arrival. Confined to one thread.
  */
 final class TableSpace {
@@ -23,7 +23,7 @@ final class TableSpace {
             .thenComparing(entry -> entry.instance().service())
             .thenComparing(entry -> entry.instance().id()));
     private final SharedTexts texts = new SharedTexts();
-    private final ServiceShares shares = new ServiceShares();
+    private final BudgetShares shares = new BudgetShares();
     /** Without the shared texts. */
     private long ownBytes;
 
@@ -41,7 +41,7 @@ final class TableSpace {
         return ownBytes + texts.bytes();
     }
 
-    ServiceShares shares() {
+    BudgetShares shares() {
         return shares;
     }
 
@@ -124,7 +124,7 @@ final class TableSpace {
 
     /** Whether a service is the one that gives way, or of that family. */
     boolean isLargest(String service) {
-        ServiceShares.Largest largest = shares.largest();
+        BudgetShares.Largest largest = shares.largest();
         return largest != null && largest.includes(service);
     }
 

@@ -136,13 +136,14 @@ class TableLimitTest {
     }
 
     @Test
-    void beyondTheNamedServicesAnyMayBeIncomplete() {
+    void beyondTheNamedServicesAnyWithTheirPrefixMayBeIncomplete() {
         for (int i = 0; i < Omissions.MAX_SERVICES + 300; i++) {
             put("s" + i, "a", 1);
         }
         assertEquals(
                 Omissions.MAX_SERVICES, model.snapshot().omissions().services().size());
         assertTrue(model.snapshot().find("s" + (Omissions.MAX_SERVICES + 299)).isLeftOut());
+        assertFalse(model.snapshot().isIncomplete("web"));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.catalog;
 
+import dev.rollcall.registry.model.BudgetShares;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.ServiceView;
 import io.netty.util.NetUtil;
@@ -48,24 +49,45 @@ public record InstanceSearch(By by, String value) {
         return bytes != null && Arrays.equals(bytes, NetUtil.createByteArrayFromIpAddressString(address));
     }
 
-    /** Collects the first matches, up to the limits. */
+    /** Collects the first matches, up to the limits. Any record can claim an address or an agent, so the largest service gives way. */
     final class Matches {
         final List<Instance> found = new ArrayList<>();
         long bytes;
+        private final BudgetShares shares = new BudgetShares();
 
         Matches add(List<ServiceView> services) {
             for (ServiceView service : services) {
                 for (Instance instance : service.instances()) {
-                    if (found.size() >= (by == By.TAG ? 1 : MAX_INSTANCES) || bytes > MAX_BYTES) {
+                    if (by == By.TAG && !found.isEmpty()) {
                         return this;
                     }
-                    if (matches(instance)) {
+                    if (matches(instance) && makeRoomFor(instance)) {
                         found.add(instance);
-                        bytes += instance.heapBytes();
+                        count(instance, 1);
                     }
                 }
             }
             return this;
+        }
+
+        private boolean makeRoomFor(Instance instance) {
+            while (found.size() >= MAX_INSTANCES || bytes > MAX_BYTES) {
+                String larger = shares.givingWayTo(instance.service(), instance.heapBytes());
+                if (larger == null) {
+                    return false;
+                }
+                count(
+                        found.remove(
+                                found.stream().map(Instance::service).toList().lastIndexOf(larger)),
+                        -1);
+            }
+            return true;
+        }
+
+        private void count(Instance instance, int sign) {
+            long size = sign * instance.heapBytes();
+            bytes += size;
+            shares.add(instance.service(), size);
         }
     }
 }

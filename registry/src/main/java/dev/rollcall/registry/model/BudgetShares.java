@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * because one user can own any number of them. Confined to one thread.
  */
 @API(status = API.Status.INTERNAL)
-public final class ServiceShares {
+public final class BudgetShares {
     /** Unrelated services share shorter prefixes. */
     private static final int MIN_PREFIX = 3;
     /** A search visits all services, so its result is kept until this fraction of the total has changed. */
