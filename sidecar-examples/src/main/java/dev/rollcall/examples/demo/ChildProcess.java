@@ -21,11 +21,14 @@ final class ChildProcess {
         this.process = process;
     }
 
-    /** Starts a command and appends its output to the log file. */
-    static ChildProcess start(String name, List<String> command, Path log) {
+    /** Starts a command in a directory, and appends its output to a log file there. */
+    static ChildProcess start(String name, List<String> command, Path directory) {
+        Path log = directory.resolve(name + ".log");
+        ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
+        // The user's variables could name the data directory or the members of a real cluster.
+        builder.environment().keySet().removeIf(variable -> variable.matches("(ROLLCALL|ETCD|ETCDCTL)_.*"));
         try {
-            Process process = new ProcessBuilder(command)
-                    .redirectErrorStream(true)
+            Process process = builder.redirectErrorStream(true)
                     .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
                     .start();
             return new ChildProcess(name, log, process);

@@ -36,7 +36,7 @@ final class DemoProcesses {
      */
     DemoProcesses(Path rollcallJar) throws IOException {
         this.rollcallJar = rollcallJar;
-        this.directory = Files.createTempDirectory("rollcall-demo-");
+        this.directory = Files.createTempDirectory("rollcall-demo-").toAbsolutePath();
     }
 
     /** Returns the directory with logs and data. */
@@ -92,7 +92,7 @@ final class DemoProcesses {
         command.add("-Djava.io.tmpdir=" + directory);
         command.addAll(program);
         command.addAll(arguments);
-        ChildProcess child = ChildProcess.start(name, command, directory.resolve(name + ".log"));
+        ChildProcess child = ChildProcess.start(name, command, directory);
         started.add(child);
         return child;
     }
