@@ -82,6 +82,9 @@ final class ForwardingInterceptor implements ProxyInterceptor {
         }
         request.setURI(uri.startsWith("/", end) ? uri.substring(end) : "/" + uri.substring(end));
         HopByHopHeaders.remove(request.headers());
+        // An instance can have the address of an agent, which trusts unmarked requests from its own host.
+        request.headers()
+                .add("x-forwarded-for", request.proxiedRequest().remoteAddress().hostAddress());
         // The gateway's HTTP server has already sent 100 Continue.
         request.headers().remove("expect");
         // HTTP/2 allows several cookie headers, HTTP/1.1 only one: RFC 9113, section 8.2.3.

@@ -48,6 +48,22 @@ class GatewayTest {
     }
 
     @Test
+    void marksRequestsAsForwardedEvenIfTheClientObjects() throws Exception {
+        HttpServer instance = vertx.createHttpServer()
+                .requestHandler(request -> request.response().end("for " + request.getHeader("x-forwarded-for")))
+                .listen(0, "127.0.0.1")
+                .await(20, TimeUnit.SECONDS);
+        agent.publish("shop", instance.actualPort());
+        String body = client.request(HttpMethod.GET, gateway(false), "127.0.0.1", "/shop/")
+                .compose(request -> request.putHeader("connection", "x-forwarded-for")
+                        .send()
+                        .compose(response -> response.body()))
+                .await(20, TimeUnit.SECONDS)
+                .toString();
+        assertEquals("for 127.0.0.1", body);
+    }
+
+    @Test
     void returnsProblemDocuments() throws Exception {
         int gateway = gateway(true);
         Response none = get(gateway, "/unknown/");

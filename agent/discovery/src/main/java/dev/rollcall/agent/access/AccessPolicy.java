@@ -1,9 +1,9 @@
 package dev.rollcall.agent.access;
 
+import dev.rollcall.agent.call.RelayHeaders;
 import dev.rollcall.agent.net.HostAddress;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.net.SocketAddress;
-import java.util.List;
 import java.util.function.Predicate;
 
 /**
@@ -15,10 +15,6 @@ import java.util.function.Predicate;
  */
 public record AccessPolicy(Hosts anonymous, boolean readPermission, boolean userNames) {
     public static final AccessPolicy DEFAULT = new AccessPolicy(Hosts.LOCAL, false, false);
-
-    /** Headers of proxies and of health checks, which connect from this host for another caller. */
-    private static final List<String> RELAYED =
-            List.of("forwarded", "x-forwarded-for", "x-real-ip", "x-rollcall-check");
 
     /** A choice of hosts. */
     public enum Hosts {
@@ -39,6 +35,6 @@ public record AccessPolicy(Hosts anonymous, boolean readPermission, boolean user
 
     /** @param hasHeader gets names in lower case */
     boolean trusts(boolean local, Predicate<String> hasHeader) {
-        return anonymous == Hosts.LOCAL ? local && RELAYED.stream().noneMatch(hasHeader) : anonymous == Hosts.ALL;
+        return anonymous == Hosts.LOCAL ? local && !RelayHeaders.isRelayed(hasHeader) : anonymous == Hosts.ALL;
     }
 }

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.grpc;
 
+import dev.rollcall.agent.call.RelayHeaders;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -17,6 +18,9 @@ import java.util.Locale;
 /**
  * Removes {@code Upgrade: h2c} from the first request of a connection if the upgrade is incomplete or has a body, so that the
  * request is served over HTTP/1.1 (RFC 9110, 7.8). Vert.x would send a 400 that never ends, or read the body without flow control.
+ *
+ * <p>The request of a proxy is not upgraded either. The proxy would copy later requests without marking them, so that they would
+ * seem to come from its host.
  */
 final class UpgradeFilter extends ChannelInboundHandlerAdapter {
     @Override
@@ -37,6 +41,7 @@ final class UpgradeFilter extends ChannelInboundHandlerAdapter {
         String settings = request.headers().get(Http2CodecUtil.HTTP_UPGRADE_SETTINGS_HEADER);
         return Arrays.asList(connection.toLowerCase(Locale.ROOT).split(" *, *", -1))
                         .containsAll(List.of("upgrade", "http2-settings"))
+                && !RelayHeaders.isRelayed(request.headers()::contains)
                 && settings != null
                 && areValid(settings)
                 && request.decoderResult().isSuccess()

@@ -27,6 +27,8 @@ class UpgradeFilterTest {
                 200, // ENABLE_PUSH is 7
                 COMPLETE + "AAMAAABk\r\nContent-Length: 5",
                 200,
+                COMPLETE + "AAMAAABk\r\nX-Forwarded-For: 10.0.0.1",
+                200,
                 COMPLETE + "AAMAAABk",
                 101);
         try (TestServer server = new TestServer()) {
