@@ -1,5 +1,6 @@
 package dev.rollcall.registry.model;
 
+import io.netty.util.NetUtil;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Map;
@@ -96,9 +97,9 @@ public record Instance(
         return port == 0 ? address : new HostPort(address, port).toString();
     }
 
-    /** Whether the instance may receive traffic. */
+    /** Whether the instance may receive traffic. Records can have an invalid IPv6 address, which gateways reject. */
     public boolean isEndpoint() {
-        return status.getsTraffic();
+        return status.getsTraffic() && (address.indexOf(':') < 0 || NetUtil.isValidIpV6Address(address));
     }
 
     /**

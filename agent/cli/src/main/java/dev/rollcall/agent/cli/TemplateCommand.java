@@ -6,6 +6,7 @@ import dev.rollcall.agent.cli.template.Feeds;
 import dev.rollcall.agent.cli.template.OutputFile;
 import dev.rollcall.agent.cli.template.Updater;
 import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.net.HostResolver;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -22,7 +23,7 @@ import picocli.CommandLine.Parameters;
         modelTransformer = LastingCommand.WithoutFormat.class,
         description = {
             "Keeps a file up to date with the instances of services.",
-            "The template is written in FreeMarker, with the functions service(NAME) and services()."
+            "The template is written in FreeMarker, with the functions service(NAME), resolved(NAME) and services()."
                     + " SIGHUP reads it again."
         },
         footer = {"", "Example: rollcall template web.ftl --to web.conf --exec 'nginx -s reload'"})
@@ -68,6 +69,7 @@ final class TemplateCommand extends LastingCommand {
     @Override
     public Integer call() throws InterruptedException {
         requireConsistentOptions();
+        HostResolver.shortenJvmCache();
         List<Endpoint> endpoints = endpoints();
         request(http -> http); // Wrong certificates and passwords are errors at the start.
         try (Feeds feeds = new Feeds(

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.xds;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.agent.net.ResolvedHosts;
 import dev.rollcall.agent.xds.XdsProto.ClusterLoadAssignment;
 import dev.rollcall.agent.xds.XdsProto.LbEndpoint;
 import dev.rollcall.agent.xds.XdsProto.Locality;
@@ -10,7 +11,6 @@ import dev.rollcall.registry.balance.TrafficShares;
 import dev.rollcall.registry.model.Instance;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -49,7 +49,8 @@ final class Assignments {
         record Socket(InetAddress address, int port) {}
         Map<Socket, Endpoint> distinct = new LinkedHashMap<>();
         for (Instance instance : instances) {
-            InetAddress address = needsLookup(instance) ? hosts.apply(instance.address()) : literal(instance.address());
+            String host = instance.address();
+            InetAddress address = ResolvedHosts.isName(host) ? hosts.apply(host) : ResolvedHosts.literal(host);
             if (address != null && instance.port() != 0) {
                 // Unpaired surrogates are all encoded alike, which must not make two localities equal.
                 String zone = new String(instance.zone().getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
@@ -65,22 +66,6 @@ final class Assignments {
             }
         }
         return List.copyOf(distinct.values());
-    }
-
-    /** Whether an instance with a port has a host name instead of an IP address. */
-    static boolean needsLookup(Instance instance) {
-        String address = instance.address();
-        return instance.port() != 0 && address.indexOf(':') < 0 && !NetUtil.isValidIpV4Address(address);
-    }
-
-    /** Returns null for an address with a scope, which holds on one host only. */
-    private static @Nullable InetAddress literal(String address) {
-        byte[] bytes = address.indexOf('%') < 0 ? NetUtil.createByteArrayFromIpAddressString(address) : null;
-        try {
-            return bytes == null ? null : InetAddress.getByAddress(bytes);
-        } catch (UnknownHostException wrongLength) {
-            throw new IllegalStateException(wrongLength);
-        }
     }
 
     /**

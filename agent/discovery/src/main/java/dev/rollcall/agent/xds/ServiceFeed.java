@@ -1,7 +1,9 @@
 package dev.rollcall.agent.xds;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.agent.net.ResolvedHosts;
 import dev.rollcall.agent.xds.Assignments.Endpoint;
+import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.Subscription;
@@ -15,9 +17,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The endpoints and the protocol of one service, for all streams of an event loop. Confined to that loop. */
 final class ServiceFeed {
+    private static final Logger LOG = LoggerFactory.getLogger(ServiceFeed.class);
+
     /** How long the first list waits for host names. */
     private static final long FIRST_LOOKUP_MS = 2_000;
 
@@ -48,10 +54,14 @@ final class ServiceFeed {
         this.service = service;
         this.vertx = vertx;
         this.lookup = lookup;
-        this.hosts = new ResolvedHosts(service, resolver, this::hostsChanged);
+        this.hosts = new ResolvedHosts(
+                warning -> LOG.warn("xds: service {}: {}", service, warning), resolver, this::hostsChanged);
         this.subscription = lookup.subscribe(service, (next, reset) -> {
             view = next;
-            hosts.follow(next.endpoints());
+            hosts.follow(next.endpoints().stream()
+                    .filter(instance -> instance.port() != 0)
+                    .map(Instance::address)
+                    .toList());
             update();
         });
     }

@@ -27,9 +27,10 @@ final class ConfigTemplate {
     interface Lists {
         /**
          * @param service {@link Feed#NAMES} for the names of all services
+         * @param resolve whether instances need IP addresses
          * @throws IOException if the template asks for too many
          */
-        List<Object> of(String service) throws IOException;
+        List<Object> of(String service, boolean resolve) throws IOException;
     }
 
     private final Path file;
@@ -82,24 +83,23 @@ final class ConfigTemplate {
 
     /** @throws IOException for an error in the template */
     String render(Lists lists) throws IOException {
-        TemplateMethodModelEx service = arguments -> {
-            if (arguments.size() != 1 || !(arguments.get(0) instanceof TemplateScalarModel name)) {
-                throw new TemplateModelException("service needs one name, as in service(\"web\")");
-            }
-            if (!HostNames.isLabel(name.getAsString())) {
-                throw new TemplateModelException(HostNames.noLabel("service name", name.getAsString()));
-            }
-            return list(lists, name.getAsString());
-        };
         TemplateMethodModelEx services = arguments -> {
             if (!arguments.isEmpty()) {
                 throw new TemplateModelException("services() takes no arguments: use service(\"web\") for one");
             }
-            return list(lists, Feed.NAMES);
+            return list(lists, Feed.NAMES, false);
         };
         LimitedWriter out = new LimitedWriter();
         try {
-            template.process(Map.of("service", service, "services", services), out);
+            template.process(
+                    Map.of(
+                            "service",
+                            instances(lists, false),
+                            "resolved",
+                            instances(lists, true),
+                            "services",
+                            services),
+                    out);
         } catch (TemplateException e) {
             String blamed = e.getBlamedExpressionString();
             String message = e.getMessageWithoutStackTop().split("\n----|\n==> |\n\nThe blamed", 2)[0];
@@ -114,9 +114,22 @@ final class ConfigTemplate {
         return out.text.toString();
     }
 
-    private static List<Object> list(Lists lists, String service) throws TemplateModelException {
+    private static TemplateMethodModelEx instances(Lists lists, boolean resolve) {
+        String function = resolve ? "resolved" : "service";
+        return arguments -> {
+            if (arguments.size() != 1 || !(arguments.get(0) instanceof TemplateScalarModel name)) {
+                throw new TemplateModelException(function + " needs one name, as in " + function + "(\"web\")");
+            }
+            if (!HostNames.isLabel(name.getAsString())) {
+                throw new TemplateModelException(HostNames.noLabel("service name", name.getAsString()));
+            }
+            return list(lists, name.getAsString(), resolve);
+        };
+    }
+
+    private static List<Object> list(Lists lists, String service, boolean resolve) throws TemplateModelException {
         try {
-            return lists.of(service);
+            return lists.of(service, resolve);
         } catch (IOException e) {
             throw new TemplateModelException(e.getMessage());
         }

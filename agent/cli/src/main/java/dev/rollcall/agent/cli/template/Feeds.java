@@ -19,17 +19,25 @@ public final class Feeds implements AutoCloseable {
     /** Each list needs a connection and a thread. */
     static final int MAX_LISTS = 500;
 
+    /** How long a result waits for new host names. Later ones wait briefly, because that delays the drains of all services. */
+    private static final Duration FIRST_LOOKUP = Duration.ofSeconds(10);
+
+    private static final Duration LATER_LOOKUP = Duration.ofMillis(500);
+
     private final Agents agents;
     private final Duration emptyDelay;
     private final Consumer<String> report;
     private final Map<String, Feed> feeds = new LinkedHashMap<>();
     private final BlockingQueue<Boolean> changes = new ArrayBlockingQueue<>(1);
+    private final ResolvedLists resolved;
+    private Duration lookupTimeout = FIRST_LOOKUP;
     private boolean outage;
 
     public Feeds(Agents agents, Duration emptyDelay, Consumer<String> report) {
         this.agents = agents;
         this.emptyDelay = emptyDelay;
         this.report = report;
+        this.resolved = new ResolvedLists(report, this::wake);
     }
 
     /**
@@ -43,7 +51,7 @@ public final class Feeds implements AutoCloseable {
         Set<String> missing = new HashSet<>();
         String text;
         try {
-            text = template.render(service -> {
+            text = template.render((service, resolve) -> {
                 if (!used.containsKey(service)) {
                     if (used.size() == MAX_LISTS) {
                         throw new IOException("a template may use at most " + MAX_LISTS + " services");
@@ -55,7 +63,8 @@ public final class Feeds implements AutoCloseable {
                     }
                     used.put(service, list == null ? List.of() : list);
                 }
-                return Objects.requireNonNull(used.get(service));
+                List<Object> items = Objects.requireNonNull(used.get(service));
+                return resolve ? resolved.of(service, items, lookupTimeout) : items;
             });
         } catch (IOException e) {
             // The empty list in place of a missing one may be the cause.
@@ -73,6 +82,7 @@ public final class Feeds implements AutoCloseable {
             return null;
         }
         retain(used.keySet());
+        lookupTimeout = LATER_LOOKUP;
         return text;
     }
 
@@ -89,6 +99,7 @@ public final class Feeds implements AutoCloseable {
             }
         });
         feeds.keySet().retainAll(services);
+        resolved.retain(services);
     }
 
     /** Returns why no agent sends a list that is missing; null if there is no such reason. */
@@ -128,5 +139,6 @@ public final class Feeds implements AutoCloseable {
     @Override
     public void close() {
         retain(Set.of());
+        resolved.close();
     }
 }

@@ -57,7 +57,8 @@ public final class OutputFile {
         this.file = target;
         this.marker = hidden("pending");
         if (!Files.isWritable(file.resolveSibling("."))) {
-            throw new IOException("cannot write " + given + ": its directory does not exist or is not writable");
+            throw new IOException("cannot write " + given + ": its directory does not exist or is not writable"
+                    + (Files.isWritable(file) ? "; in a container, mount the directory instead of the file" : ""));
         }
     }
 
@@ -93,11 +94,27 @@ public final class OutputFile {
             if (command != null && !Files.exists(marker, LinkOption.NOFOLLOW_LINKS)) {
                 Files.createFile(marker);
             }
-            Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+            replace(temporary, content);
             return true;
         } catch (IOException e) {
             Files.deleteIfExists(temporary);
             throw new IOException("cannot write " + given + ": " + reason(e), e);
+        }
+    }
+
+    /** A mount point cannot be replaced, so it is written in place. Java has no type for that error. */
+    private void replace(Path temporary, byte[] content) throws IOException {
+        try {
+            Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+        } catch (FileSystemException mountPoint) {
+            Files.delete(temporary);
+            // The file grows by empty lines first, so that a full disk leaves its text valid.
+            String padding = "\n".repeat((int) Math.max(0, content.length - Files.size(file)));
+            Files.writeString(file, padding, StandardOpenOption.APPEND);
+            try (FileChannel out = FileChannel.open(file, StandardOpenOption.WRITE)) {
+                Channels.newOutputStream(out).write(content);
+                out.truncate(content.length).force(true);
+            }
         }
     }
 

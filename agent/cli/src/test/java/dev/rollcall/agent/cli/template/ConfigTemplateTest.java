@@ -85,6 +85,6 @@ class ConfigTemplateTest {
 
     private String render(String template, String output, String zone) throws IOException {
         return ConfigTemplate.read(Files.writeString(directory.resolve("t.ftl"), template), output)
-                .render(service -> List.of(Map.of("zone", zone, "port", 65_535)));
+                .render((service, resolve) -> List.of(Map.of("zone", zone, "port", 65_535)));
     }
 }

@@ -1,8 +1,10 @@
-package dev.rollcall.agent.xds;
+package dev.rollcall.agent.net;
 
-import dev.rollcall.registry.model.Instance;
+import io.netty.util.NetUtil;
 import io.vertx.core.Future;
 import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -10,22 +12,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The IP addresses of the host names of one service, because xDS clients reject names. A name keeps its address while that is
- * among its records, and while lookups fail. Confined to one event loop.
+ * The IP addresses of the host names of one service, for clients that reject names. A name keeps its address while that is
+ * among its records, and while lookups fail. Not thread-safe.
  */
-final class ResolvedHosts {
-    private static final Logger LOG = LoggerFactory.getLogger(ResolvedHosts.class);
-
-    /** All services share the four threads of the resolver, which a slow name server blocks. */
+public final class ResolvedHosts {
+    /** All services share the few threads of the resolver, which a slow name server blocks. */
     private static final int MAX_RUNNING = 3;
 
-    private final String service;
+    private final Consumer<String> warnings;
     private final Function<String, Future<List<InetAddress>>> resolver;
     private final Runnable onChange;
     private final Map<String, Host> hosts = new HashMap<>();
@@ -39,46 +38,60 @@ final class ResolvedHosts {
         private boolean failing;
     }
 
-    /** @param resolver completes later, on the caller's event loop */
-    ResolvedHosts(String service, Function<String, Future<List<InetAddress>>> resolver, Runnable onChange) {
-        this.service = service;
+    /** @param resolver completes later, on the caller's event loop or under its lock */
+    public ResolvedHosts(
+            Consumer<String> warnings, Function<String, Future<List<InetAddress>>> resolver, Runnable onChange) {
+        this.warnings = warnings;
         this.resolver = resolver;
         this.onChange = onChange;
     }
 
-    /** Looks up the new names among these instances, and forgets those of other instances. */
-    void follow(List<Instance> instances) {
-        Set<String> names = new HashSet<>();
-        for (Instance instance : instances) {
-            if (Assignments.needsLookup(instance)) {
-                names.add(instance.address());
-            }
-        }
-        hosts.keySet().retainAll(names);
-        waiting.retainAll(names);
-        for (String name : names) {
-            Host host = new Host();
-            if (hosts.putIfAbsent(name, host) == null) {
-                lookUp(name, host);
-            }
+    /** Whether an address is a host name and not an IP address. */
+    public static boolean isName(String address) {
+        return address.indexOf(':') < 0 && !NetUtil.isValidIpV4Address(address);
+    }
+
+    /** Parses an IP address. Returns null if it is invalid or has a scope, which holds on one host only. */
+    public static @Nullable InetAddress literal(String address) {
+        byte[] bytes = address.indexOf('%') < 0 ? NetUtil.createByteArrayFromIpAddressString(address) : null;
+        try {
+            return bytes == null ? null : InetAddress.getByAddress(bytes);
+        } catch (UnknownHostException wrongLength) {
+            throw new IllegalStateException(wrongLength);
         }
     }
 
-    void refresh() {
+    /** Looks up the new names among these addresses, and forgets all others. Returns whether a name is new. */
+    public boolean follow(Collection<String> addresses) {
+        Set<String> names = new HashSet<>();
+        addresses.stream().filter(ResolvedHosts::isName).forEach(names::add);
+        hosts.keySet().retainAll(names);
+        waiting.retainAll(names);
+        names.removeAll(hosts.keySet());
+        for (String name : names) {
+            Host host = new Host();
+            hosts.put(name, host);
+            lookUp(name, host);
+        }
+        return !names.isEmpty();
+    }
+
+    /** Looks up all names again. */
+    public void refresh() {
         hosts.forEach(this::lookUp);
     }
 
-    boolean isEmpty() {
+    public boolean isEmpty() {
         return hosts.isEmpty();
     }
 
     /** Whether the first lookup of a name has not ended. */
-    boolean isPending() {
+    public boolean isPending() {
         return hosts.values().stream().anyMatch(host -> !host.tried);
     }
 
-    @Nullable
-    InetAddress addressOf(String name) {
+    /** Returns null for a name that has never had an address. */
+    public @Nullable InetAddress addressOf(String name) {
         Host host = hosts.get(name);
         return host == null ? null : host.address;
     }
@@ -98,12 +111,8 @@ final class ResolvedHosts {
             host.running = false;
             host.tried = true;
             if (found.failed() && !host.failing) {
-                LOG.warn(
-                        "xds: service {}: cannot resolve {} ({}), {}",
-                        service,
-                        name,
-                        found.cause().getMessage(),
-                        host.address == null ? "so its instance is left out" : "keeping its last address");
+                warnings.accept("cannot resolve " + name + " (" + found.cause().getMessage() + "), "
+                        + (host.address == null ? "so its instance is left out" : "keeping its last address"));
             } else if (found.succeeded()
                     && (host.address == null || !found.result().contains(host.address))) {
                 host.address = found.result().get(0);

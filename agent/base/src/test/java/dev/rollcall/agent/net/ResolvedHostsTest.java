@@ -1,11 +1,9 @@
-package dev.rollcall.agent.xds;
+package dev.rollcall.agent.net;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
 import io.vertx.core.Promise;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -20,7 +18,7 @@ class ResolvedHostsTest {
     private final Queue<Promise<List<InetAddress>>> lookups = new ArrayDeque<>();
     private final AtomicInteger changes = new AtomicInteger();
     private final ResolvedHosts hosts = new ResolvedHosts(
-            "db",
+            warning -> {},
             name -> {
                 Promise<List<InetAddress>> lookup = Promise.promise();
                 lookups.add(lookup);
@@ -30,11 +28,8 @@ class ResolvedHostsTest {
 
     @Test
     void serviceWithManyNamesLeavesThreadsOfTheResolverToOthers() {
-        hosts.follow(IntStream.range(0, 100)
-                .mapToObj(i -> Instance.builder("db", "d" + i, new AgentIdentity("a", 1))
-                        .address("db" + i + ".example", 80)
-                        .build())
-                .toList());
+        hosts.follow(
+                IntStream.range(0, 100).mapToObj(i -> "db" + i + ".example").toList());
         for (int i = 0; i < 100; i++) {
             assertTrue(hosts.isPending() && lookups.size() <= 3);
             lookups.remove().complete(List.of(InetAddress.getLoopbackAddress()));
@@ -47,9 +42,7 @@ class ResolvedHostsTest {
     void nameKeepsItsAddressUntilTheRecordsLackIt() throws IOException {
         InetAddress one = InetAddress.getByName("10.0.0.1");
         InetAddress two = InetAddress.getByName("10.0.0.2");
-        hosts.follow(List.of(Instance.builder("db", "d", new AgentIdentity("a", 1))
-                .address("db.example", 80)
-                .build()));
+        hosts.follow(List.of("db.example", "10.0.0.3", "::1"));
         hosts.refresh();
         assertTrue(hosts.isPending());
         assertEquals(1, lookups.size());
