@@ -32,6 +32,10 @@ static_resources:
               typed_config:
                 "@type": type.googleapis.com/envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager
                 stat_prefix: gateway
+                # Adds X-Forwarded-For. An agent trusts requests from its own host unless they are marked as forwarded.
+                use_remote_address: true
+                http_protocol_options: { accept_http_10: true, default_host_for_http_10: gateway }
+                upgrade_configs: [{ upgrade_type: websocket }]
                 route_config:
                   # The clusters arrive after the routes.
                   validate_clusters: false

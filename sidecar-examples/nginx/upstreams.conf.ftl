@@ -1,6 +1,6 @@
 <#ftl output_format="nginx">
 upstream web {
-<#list service("web") as i>
+<#list resolved("web") as i>
   server ${i.hostport} weight=${i.weight}; # ${i.id}
 <#else>
   # nginx refuses an empty upstream. With this server, it responds with 502.

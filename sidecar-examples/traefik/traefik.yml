@@ -20,4 +20,7 @@ providers:
     # Without this, Traefik polls every 15 s, and sends requests to instances that were drained and stopped.
     watch: true
     exposedByDefault: false
+    # An agent trusts requests from its own host unless they are marked as forwarded. Traefik does not mark those of TCP routers
+    # and health checks, so it ignores instances whose tags ask for them.
+    constraints: '!TagRegex(`(?i)^traefik\.(tcp|http\.services\.[^=]*\.healthcheck)\b`)'
     defaultRule: "PathPrefix(`/{{ .Name }}/`)"

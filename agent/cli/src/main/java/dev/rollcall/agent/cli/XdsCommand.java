@@ -145,6 +145,10 @@ final class XdsCommand implements Runnable {
             })
     static final class Envoy extends Client {
         private static final String TYPES = "type.googleapis.com/envoy.extensions.filters.";
+        private static final String LOWER_HOST = """
+                function envoy_on_request(request)
+                  request:headers():replace(':authority', request:headers():get(':authority'):lower())
+                end""";
         private static final int MAX_BACKOFF_MS = 3_000;
         private static final int PING_MS = 10_000;
         private static final int MAX_RESPONSE_BYTES = 64 << 20;
@@ -279,31 +283,48 @@ final class XdsCommand implements Runnable {
         }
 
         private JsonObject listener() {
-            // Envoy's default timeout would end each stream after 15 s.
-            JsonObject route = JsonObject.of(
-                    "match",
-                    JsonObject.of("prefix", "/"),
-                    "route",
-                    JsonObject.of("cluster_header", ":authority", "timeout", "0s"));
-            JsonObject host = JsonObject.of("name", "all", "domains", JsonArray.of("*"), "routes", JsonArray.of(route));
+            JsonObject host = JsonObject.of("name", "all", "domains", JsonArray.of("*"), "routes", routes());
+            JsonObject lua =
+                    JsonObject.of("name", "lua", "typed_config", JsonObject.of("@type", TYPES + "http.lua.v3.Lua"));
             JsonObject router = JsonObject.of(
                     "name", "router", "typed_config", JsonObject.of("@type", TYPES + "http.router.v3.Router"));
-            JsonObject manager = JsonObject.of(
-                    "@type",
-                    TYPES + "network.http_connection_manager.v3.HttpConnectionManager",
-                    "stat_prefix",
-                    "gateway",
-                    "strip_any_host_port",
-                    true,
-                    "route_config",
-                    JsonObject.of("virtual_hosts", JsonArray.of(host)),
-                    "http_filters",
-                    JsonArray.of(router));
+            JsonObject manager = new JsonObject()
+                    .put("@type", TYPES + "network.http_connection_manager.v3.HttpConnectionManager")
+                    .put("stat_prefix", "gateway")
+                    .put("use_remote_address", true) // adds X-Forwarded-For
+                    .put("strip_any_host_port", true)
+                    .put("strip_trailing_host_dot", true)
+                    .put("http_protocol_options", JsonObject.of("accept_http_10", true))
+                    .put("upgrade_configs", JsonArray.of(JsonObject.of("upgrade_type", "websocket")))
+                    .put("route_config", JsonObject.of("virtual_hosts", JsonArray.of(host)))
+                    .put("http_filters", JsonArray.of(lua, router));
             JsonObject filter = JsonObject.of("name", "http", "typed_config", manager);
             return JsonObject.of(
                     "name", "gateway",
                     "address", address("--listen", listen),
                     "filter_chains", JsonArray.of(JsonObject.of("filters", JsonArray.of(filter))));
+        }
+
+        /** Host names ignore case, and the names of clusters do not. Only a host with a capital letter runs the script. */
+        private static JsonArray routes() {
+            JsonObject capitals = JsonObject.of(
+                    "name",
+                    ":authority",
+                    "string_match",
+                    JsonObject.of("safe_regex", JsonObject.of("regex", ".*[A-Z].*")));
+            JsonObject script = JsonObject.of(
+                    "@type",
+                    TYPES + "http.lua.v3.LuaPerRoute",
+                    "source_code",
+                    JsonObject.of("inline_string", LOWER_HOST));
+            // Envoy's default timeout would end each stream after 15 s.
+            JsonObject forward = JsonObject.of("cluster_header", ":authority", "timeout", "0s");
+            return JsonArray.of(
+                    JsonObject.of(
+                            "match", JsonObject.of("prefix", "/", "headers", JsonArray.of(capitals)),
+                            "route", forward,
+                            "typed_per_filter_config", JsonObject.of("lua", script)),
+                    JsonObject.of("match", JsonObject.of("prefix", "/"), "route", forward));
         }
 
         private static JsonObject address(String option, String text) {

@@ -82,27 +82,11 @@ class ExampleConfigsIT {
                 .replace("127.0.0.1:8000", "127.0.0.1:" + port)
                 .replace("$service:8080", "$service:" + ports.get(1))
                 .replace("127.0.0.1:8600", "127.0.0.1:" + agent.dnsPort())
-                .replace("web.service", "site.service")
-                // The default paths belong to root.
-                .replace("http {", """
-                        http {
-                          access_log off;
-                          client_body_temp_path body;
-                          proxy_temp_path proxy;
-                          fastcgi_temp_path fastcgi;
-                          uwsgi_temp_path uwsgi;
-                          scgi_temp_path scgi;
-                        """);
+                .replace("web.service", "site.service");
         Path file = Files.writeString(directory.resolve("nginx.conf"), config);
         agent.put("site", "s1", "127.0.0.1", ports.get(1));
         try (Program nginx = Program.start(List.of(
-                "nginx",
-                "-p",
-                directory.toString(),
-                "-c",
-                file.toString(),
-                "-g",
-                "daemon off; master_process off; error_log stderr; pid nginx.pid;"))) {
+                "nginx", "-p", directory.toString(), "-c", file.toString(), "-g", "daemon off; master_process off;"))) {
             Await.until("the first server gets requests", () -> responses(port).equals(Set.of("one\n")));
             agent.put("site", "s2", "127.0.0.2", ports.get(1));
             Await.until("both servers get requests", () -> responses(port).equals(Set.of("one\n", "two\n")));
