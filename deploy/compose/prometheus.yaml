@@ -17,7 +17,7 @@ scrape_configs:
     relabel_configs:
       - { source_labels: [__meta_rollcall_service], target_label: service }
       - { source_labels: [__meta_rollcall_id], target_label: instance }
-      - { source_labels: [__meta_discovery_status], target_label: discovery_status }
+      - { source_labels: [__meta_rollcall_status], target_label: discovery_status }
     # Only "up" keeps the status, for the alert about services without endpoints.
     metric_relabel_configs:
       - { action: labeldrop, regex: discovery_status }

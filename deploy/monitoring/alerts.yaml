@@ -5,10 +5,12 @@
 groups:
   - name: rollcall
     rules:
+      # Kubernetes lists no targets for pods without a node. A cluster whose last target is gone counts for an hour.
       - alert: RollcallNoLeader
         expr: |
           max by (cluster) (etcd_server_has_leader{job="rollcall"}) == 0
-          or count by (cluster) (up{job="rollcall"}) unless count by (cluster) (etcd_server_has_leader{job="rollcall"})
+          or count by (cluster) (last_over_time(up{job="rollcall"}[1h]))
+            unless count by (cluster) (etcd_server_has_leader{job="rollcall"})
         for: 1m
         labels: { severity: page }
         annotations:

@@ -3,6 +3,7 @@ scrape_configs:
   - job_name: rollcall
     dns_sd_configs:
       - names: [_metrics._tcp.rollcall-peers.default.svc]
+        refresh_interval: 10s
 
   # All instances that are registered. With TLS, use https and a tls_config with a client certificate.
   - job_name: services
@@ -12,7 +13,7 @@ scrape_configs:
     relabel_configs:
       - { source_labels: [__meta_rollcall_service], target_label: service }
       - { source_labels: [__meta_rollcall_id], target_label: instance }
-      - { source_labels: [__meta_discovery_status], target_label: discovery_status }
+      - { source_labels: [__meta_rollcall_status], target_label: discovery_status }
     # Only "up" keeps the status, for the alert about services without endpoints.
     metric_relabel_configs:
       - { action: labeldrop, regex: discovery_status }
