@@ -7,9 +7,10 @@ metadata:
   name: web
 spec:
   initContainers:
-    {{- include "rollcall.agent" $agent | nindent 4 }}
+    {{- include "rollcall.agent" (mergeOverwrite $agent (.Values.agent | default dict)) | nindent 4 }}
   containers:
     - { name: shop, image: shop }
   volumes:
     - { name: rollcall-password, secret: { secretName: registry-user-shop } }
+    - { name: rollcall-certificates, secret: { secretName: certificates } }
     - { name: config, configMap: { name: services } }

@@ -40,6 +40,8 @@ public final class Program implements AutoCloseable {
             "micromamba install -c conda-forge traefik",
             "kube-apiserver",
             "micromamba install -c conda-forge kubernetes-server",
+            "helm",
+            "micromamba install -c conda-forge kubernetes-helm",
             "vault",
             "micromamba install -c conda-forge vault",
             "consul",

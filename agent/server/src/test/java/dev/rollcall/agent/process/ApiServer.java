@@ -107,6 +107,15 @@ final class ApiServer implements AutoCloseable {
         }
     }
 
+    /** The options with which Helm uses this server. */
+    List<String> helmOptions() {
+        return List.of(
+                "--kubeconfig=/dev/null",
+                "--kube-apiserver=https://127.0.0.1:" + port,
+                "--kube-token=" + TOKEN,
+                "--kube-ca-file=" + directory.resolve("certificates/apiserver.crt"));
+    }
+
     private HttpRequest.Builder request(String path) {
         return HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + port + path))
                 .header("Authorization", "Bearer " + TOKEN)

@@ -56,13 +56,14 @@ final class IsolatedNetwork implements AutoCloseable {
                   pidfile: ""
                   use-syslog: no
                   local-zone: "test." static
+                  local-zone: "svc." static
                 """);
         addresses.forEach((name, all) -> all.forEach(address -> text.append("  local-data: \"%s. 1 IN %s %s\"\n"
-                .formatted(name, address.indexOf(':') < 0 ? "A" : "AAAA", address))));
+                .formatted(name, name.startsWith("_") ? "SRV" : address.indexOf(':') < 0 ? "A" : "AAAA", address))));
         Files.writeString(directory.resolve("unbound.conf"), text);
     }
 
-    /** Replaces the records of the name server. Names end in {@code .test}. */
+    /** Replaces the records of the name server. Names end in {@code .test} or {@code .svc}; those of SRV records begin with {@code _}. */
     void setAddresses(Map<String, List<String>> addresses) throws IOException, InterruptedException {
         writeRecords(addresses);
         nameServer.signal("HUP");
@@ -80,6 +81,20 @@ final class IsolatedNetwork implements AutoCloseable {
         List<String> command = new ArrayList<>(enter());
         command.addAll(List.of(program));
         return Program.run(0, command);
+    }
+
+    /** Starts a program in this network. */
+    Program start(String... program) throws IOException {
+        List<String> command = new ArrayList<>(enter());
+        command.addAll(List.of(program));
+        return Program.start(command);
+    }
+
+    /** Sends a request that has to succeed, and returns the body of its response. */
+    String send(String method, String url, String body) throws IOException, InterruptedException {
+        Path file = Files.writeString(directory.resolve("request"), body);
+        return run(
+                "curl", "-sS", "--fail-with-body", "--max-time", "50", "-X", method, "--data-binary", "@" + file, url);
     }
 
     /** Returns the body of a response with status 200. */
