@@ -261,7 +261,7 @@ class GatewayFilesIT {
     }
 
     private static boolean isListed(String service, String id) {
-        return atAgent("GET /v1/catalog/service/" + service).contains('"' + id + '"');
+        return atAgent("GET /v1/health/service/" + service + "?passing").contains('"' + id + '"');
     }
 
     private static String atAgent(String request) {

@@ -168,7 +168,7 @@ class MonitoringIT {
         }
         Await.until(
                 "the instances are listed",
-                () -> network.get(FIRST + "/v1/services/lost").contains("\"i3\""));
+                () -> network.get(FIRST + "/v1/services/lost?all=true").contains("\"i3\""));
         network.send("POST", FIRST + "/v3/lease/revoke", "{\"ID\":7}");
     }
 
