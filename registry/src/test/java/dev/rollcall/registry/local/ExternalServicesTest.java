@@ -366,4 +366,37 @@ class ExternalServicesTest {
         probesFind(Outcome.PASS);
         assertEquals(Status.PASSING, status());
     }
+
+    @Test
+    void targetWithoutAHostGetsTheAddressOfTheService() {
+        for (String form :
+                List.of("%s:80", "%s:80/a.B", "tcp://%s:80", "tls://%s:80", "grpcs://%s:80/a", "HTTP://%s:80/a:1")) {
+            assertEquals(form.formatted("db"), ExternalService.targetAt("db", form.formatted("")));
+            assertEquals(form.formatted("[fd00::1]"), ExternalService.targetAt("fd00::1", form.formatted("")));
+            assertEquals(form.formatted("[::1]"), ExternalService.targetAt("db", form.formatted("[::1]")));
+        }
+        assertThrows(InvalidServiceException.class, () -> ExternalService.targetAt("", ":80"));
+    }
+
+    @Test
+    void voterThatStartsOnAFullStoreRemovesDeadInstancesWithoutSuspects() throws IOException {
+        Agent reader = cluster.start("reader");
+        for (int i = 0; i < 5; i++) {
+            register(reader, tagged("db", "d" + i, 0));
+        }
+        check(reader, 1 << 20).stop();
+        cluster.store.full(true);
+        History voter = candidate("voter", () -> true);
+        probesFind(Outcome.PASS);
+        assertEquals(5, cluster.store.keys("rollcall/endpoints/").size());
+
+        probesFind(Outcome.FAIL);
+        assertEquals(List.of(), cluster.store.keys("rollcall/endpoints/"));
+        assertEquals(List.of(), reader.external.listed().toList());
+
+        cluster.store.full(false);
+        probesFind(Outcome.PASS);
+        assertTrue(voter.isRecorder());
+        assertEquals(Status.PASSING, status());
+    }
 }
