@@ -76,7 +76,8 @@ final class AgentHttp {
                 warnings.add("this list is " + ageSeconds + " s old: the agent has lost contact with the quorum");
             }
             if (Boolean.TRUE.equals(list.getValue("incomplete"))) {
-                warnings.add("this list is incomplete: the agent lacks the memory for all instances");
+                warnings.add("this list is incomplete: the agent lacks the memory for all "
+                        + (list.containsKey("agents") ? "agents" : "instances"));
             }
             return warnings;
         }
