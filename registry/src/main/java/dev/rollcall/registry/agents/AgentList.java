@@ -32,14 +32,21 @@ public final class AgentList {
      * An agent, and whether it still renews its lease.
      *
      * @param claimant the user that has written the record, as in its key; empty if the record is trusted
+     * @param handedOver whether this run has stopped, and waits for the next one
      */
-    public record Entry(AgentRecord agent, boolean alive, String claimant) {
+    public record Entry(AgentRecord agent, boolean alive, String claimant, boolean handedOver) {
+        public Entry(AgentRecord agent, boolean alive, String claimant) {
+            this(agent, alive, claimant, false);
+        }
+
         public Entry shown(String role, List<String> services) {
-            return new Entry(agent.shown(role, services), alive, claimant);
+            return new Entry(agent.shown(role, services), alive, claimant, handedOver);
         }
 
         public JsonObject toJson() {
-            return agent.toJson().put("state", alive ? "alive" : agent.started() == null ? "unreachable" : "vanished");
+            JsonObject json =
+                    agent.toJson().put("state", alive ? "alive" : agent.started() == null ? "unreachable" : "vanished");
+            return handedOver ? json.put("handedOver", true) : json;
         }
     }
 
@@ -82,7 +89,11 @@ public final class AgentList {
             if (key.endsWith(AgentRecord.ALIVE)) {
                 byKey.computeIfPresent(
                         key.substring(0, key.length() - AgentRecord.ALIVE.length()),
-                        (record, entry) -> new Entry(entry.agent(), true, entry.claimant()));
+                        (record, entry) -> new Entry(
+                                entry.agent(),
+                                true,
+                                entry.claimant(),
+                                pair.value().equals(AgentRecord.HANDED_OVER)));
                 return;
             }
             AgentRecord agent = AgentRecord.decode(pair.value());

@@ -46,6 +46,9 @@ public record AgentRecord(
     public static final String PREFIX = "rollcall/agents/";
     public static final String ALIVE = "/alive";
 
+    /** The value of the key {@link #ALIVE} after a stop with a handover; otherwise it is empty. */
+    public static final String HANDED_OVER = "handover";
+
     /** Maximum number of {@link #services}, and of {@link #uses}. */
     public static final int MAX_NAMES = 1_000;
 

@@ -198,7 +198,9 @@ public final class Presence {
     }
 
     private List<Op> puts(String record, long leaseId) {
-        return List.of(new Put(key, record, 0), new Put(key + AgentRecord.ALIVE, "", leaseId));
+        return List.of(
+                new Put(key, record, 0),
+                new Put(key + AgentRecord.ALIVE, stopped ? AgentRecord.HANDED_OVER : "", leaseId));
     }
 
     private void failed(Throwable cause) {

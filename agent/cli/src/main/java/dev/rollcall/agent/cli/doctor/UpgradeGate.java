@@ -96,6 +96,10 @@ public final class UpgradeGate {
             return List.of(new Finding(
                     "the member " + id + " has written no record", "give it in --endpoints, without --agent"));
         }
+        if (agent.containsKey("handedOver")) {
+            return List.of(new Finding(
+                    id + " has stopped with a handover, and its next run is not listed yet", "start it and wait"));
+        }
         if (!"alive".equals(agent.getValue("state")) || !version.equals(agent.getValue("version"))) {
             return List.of(new Finding(
                     id + " does not run " + version + " yet: its last run, with " + agent.getValue("version")
@@ -104,7 +108,7 @@ public final class UpgradeGate {
         }
         List<JsonObject> instances = instancesOfRun(agent);
         if (!instances.isEmpty()) {
-            // Records outlast a handover and a crash, but only a running agent responds to this request.
+            // Records outlast a crash, but only a running agent responds to this request.
             JsonObject first = instances.get(0);
             list(
                     endpoints.get(0),

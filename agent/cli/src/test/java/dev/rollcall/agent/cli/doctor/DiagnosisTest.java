@@ -602,6 +602,13 @@ class DiagnosisTest {
     }
 
     @Test
+    void drainedServiceDoesNotBlameItsChecks() {
+        services.add(
+                JsonObject.of("name", "web", "endpoints", 0, "instances", 2, "statuses", JsonObject.of("draining", 2)));
+        assertContains("2 of its 2 instances are drained -> run 'rollcall drain --undo'", onlyProblem("services"));
+    }
+
+    @Test
     void servicesWithoutEndpoints() {
         services.add(new JsonObject().put("name", "web").put("endpoints", 2).put("instances", 2));
         assertEquals(List.of(), problems());
