@@ -93,7 +93,17 @@ final class MemberCommand {
                     .build();
             MemberAddResponse response;
             try (BlockingEtcdClient calls = etcdClient()) {
-                requireReachable(list(calls));
+                List<Member> members = list(calls);
+                requireReachable(members);
+                // The name appears only in the printed flags. A voter that cannot start with them still counts towards
+                // the quorum.
+                if (!json()
+                        && (!name.matches("[^,=]+")
+                                || members.stream()
+                                        .anyMatch(other -> other.getName().equals(name)))) {
+                    throw new CommandException("no member added: '" + name
+                            + "' could not start: use a name that no member has, without ',' and '='");
+                }
                 response = calls.call(EtcdMethod.MEMBER_ADD, request, MemberAddResponse.parser());
             }
             Member added = response.getMember();
@@ -252,12 +262,19 @@ final class MemberCommand {
 
     /** Finds the ID of a member by ID or name. */
     static long idOf(BlockingEtcdClient calls, String member) {
-        for (Member row : list(calls)) {
-            if (row.getName().equals(member) || Long.toHexString(row.getID()).equalsIgnoreCase(member)) {
-                return row.getID();
-            }
+        // A member that has not started has an empty name, which an unset variable of a script must not select.
+        List<Member> found = list(calls).stream()
+                .filter(row -> (!member.isEmpty() && row.getName().equals(member))
+                        || Long.toHexString(row.getID()).equalsIgnoreCase(member))
+                .toList();
+        if (found.size() != 1) {
+            throw new CommandException(
+                    found.isEmpty()
+                            ? "the cluster has no member '" + member + "'"
+                            : found.size() + " members have the name '" + member
+                                    + "': use an ID of 'rollcall member list'");
         }
-        throw new CommandException("the cluster has no member '" + member + "'");
+        return found.get(0).getID();
     }
 
     private static String role(Member member) {
