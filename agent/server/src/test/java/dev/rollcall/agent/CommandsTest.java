@@ -464,8 +464,6 @@ class CommandsTest {
                 "consumers|Missing required parameter: 'SERVICE', see rollcall consumers --help",
                 "kv|Missing required subcommand, see rollcall kv --help",
                 "kv put k v --lease xyz|--lease: 'xyz' is not a lease id in hexadecimal, see rollcall kv put --help",
-                "kv get k --endpoints 127.0.0.1:1 --limit -1|--limit must not be negative, see rollcall kv get --help",
-                "kv get k --endpoints 127.0.0.1:1 --rev -1|--rev must not be negative, see rollcall kv get --help",
                 "kv watch k --endpoints 127.0.0.1:1 --count -1|--count must not be negative, see rollcall kv watch --help",
                 "services --filter x confirm a --endpoints 127.0.0.1:1|confirm takes no --filter: it removes all suspects of the service, see"
                         + " rollcall services confirm --help",

@@ -9,10 +9,11 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and validates the fields of an instance record. A missing field has its default; null is invalid. All methods throw
+ * Reads and validates the fields of an instance record. A missing field has its default; a text that is null is empty. All methods throw
  * {@link InvalidServiceException} with the name of the field.
  */
 final class RecordDecoder {
@@ -31,8 +32,8 @@ final class RecordDecoder {
                 .zone(text(json, "zone"))
                 .tags(tags)
                 .meta(meta)
-                .weight(count(json, "weight", ServiceDefinition.DEFAULT_WEIGHT))
-                .ttlSeconds(count(json, "ttl", ServiceDefinition.DEFAULT_TTL_SECONDS))
+                .weight(limited(json, "weight", ServiceDefinition.DEFAULT_WEIGHT, ServiceLimits.MAX_WEIGHT))
+                .ttlSeconds(limited(json, "ttl", ServiceDefinition.DEFAULT_TTL_SECONDS, Integer.MAX_VALUE))
                 .details(details(json).withAgentAddress(text(agent, "address")))
                 .build();
         ServiceLimits.require(
@@ -57,14 +58,14 @@ final class RecordDecoder {
                     text(check, "output")));
         }
         String consul = json.getValue("consul") == null ? "" : consul(object(json, "consul"));
-        JsonObject users = object(json, "users");
+        JsonObject users = addedObject(json, "users");
         return new InstanceDetails(
                 text(json, "reason"),
                 checks,
                 consul,
                 "",
                 InstanceUsers.of(text(users, "registration"), text(users, "drain")),
-                override(object(json, "override")),
+                override(addedObject(json, "override")),
                 Boolean.TRUE.equals(json.getValue("external")),
                 nodeText(json.getValue("node")));
     }
@@ -95,7 +96,9 @@ final class RecordDecoder {
 
     private static Map<String, String> pairs(JsonObject json, String field) {
         Map<String, String> pairs = new LinkedHashMap<>();
-        object(json, field).forEach(pair -> pairs.put(pair.getKey(), asText("a metadata value", pair.getValue())));
+        object(json, field)
+                .forEach(pair -> pairs.put(
+                        pair.getKey(), asText("a metadata value", Objects.requireNonNullElse(pair.getValue(), ""))));
         return pairs;
     }
 
@@ -152,12 +155,23 @@ final class RecordDecoder {
         return as(JsonObject.class, field, "an object", json.getValue(field, new JsonObject()));
     }
 
+    /** Reads a field that was unknown to a release, so that a program may have given it another meaning. */
+    private static JsonObject addedObject(JsonObject json, String field) {
+        return json.getValue(field) instanceof JsonObject object ? object : new JsonObject();
+    }
+
+    /** Returns the whole part of a number, raised to 0 or reduced to {@code max}. */
+    private static int limited(JsonObject json, String field, int defaultValue, int max) {
+        Number number = as(Number.class, field, "a number", json.getValue(field, defaultValue));
+        return (int) Math.max(0, Math.min(number.doubleValue(), max));
+    }
+
     private static JsonArray array(JsonObject json, String field) {
         return as(JsonArray.class, field, "a list", json.getValue(field, new JsonArray()));
     }
 
     private static String text(JsonObject json, String field) {
-        return asText(field, json.getValue(field, ""));
+        return asText(field, Objects.requireNonNullElse(json.getValue(field), ""));
     }
 
     private static String asText(String what, @Nullable Object value) {

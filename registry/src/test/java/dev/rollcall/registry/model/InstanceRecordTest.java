@@ -133,22 +133,13 @@ class InstanceRecordTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "{'zone':null}",
                 "{'zone':{}}",
-                "{'reason':null}",
-                "{'meta':{'a':null}}",
                 "{'meta':{'a':[]}}",
                 "{'tags':[{}]}",
-                "{'checks':[{'name':null,'status':'passing'}]}",
-                "{'checks':[{'id':null,'status':'passing'}]}",
-                "{'checks':[{'type':null,'status':'passing'}]}",
                 "{'weight':-5}",
                 "{'weight':0}",
-                "{'weight':65536}",
-                "{'weight':4294967297}",
                 "{'port':80.5}",
                 "{'port':4294967376}",
-                "{'ttl':-1}",
                 "{'agent':{'id':'n1','address':'http://x'}}",
                 "{'consul':{'weights':{'Passing':'x'}}}",
                 "{'consul':{'weights':{'Warning':-1}}}",
@@ -156,6 +147,17 @@ class InstanceRecordTest {
             })
     void validatesEveryField(String fields) {
         assertRejected(new JsonObject(fields.replace('\'', '"')));
+    }
+
+    @Test
+    void readsUntidyRecordsOfOtherPrograms() {
+        JsonObject fields =
+                new JsonObject("{'zone':null,'meta':{'a':null},'weight':4294967297,'users':[]}".replace('\'', '"'));
+        Instance read = InstanceRecord.decode(
+                KEY, InstanceRecord.encode(ORDERS_1).mergeIn(fields).encode());
+        assertEquals("", read.zone());
+        assertEquals("", read.meta().get("a"));
+        assertEquals(65_535, read.weight());
     }
 
     @Test

@@ -8,6 +8,7 @@ import dev.rollcall.agent.cli.help.Overview;
 import dev.rollcall.agent.cli.help.Suggestions;
 import dev.rollcall.net.text.PlainText;
 import dev.rollcall.net.text.TextFile;
+import java.io.File;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.util.List;
@@ -160,6 +161,10 @@ public final class Commands implements CommandRunner {
                 .setUsageHelpAutoWidth(true)
                 .setDefaultValueProvider(arg -> defaultValue(arg, variables))
                 .setParameterExceptionHandler((wrong, given) -> {
+                    if (!commands.isExpandAtFiles() && needsArgumentFile(wrong, args)) {
+                        errors.println("rollcall: @FILE is deprecated: give its arguments directly");
+                        return commands.setExpandAtFiles(true).execute(given);
+                    }
                     if (!complete) {
                         CommandTree.addOthers(commands, others);
                     }
@@ -173,6 +178,13 @@ public final class Commands implements CommandRunner {
                 })
                 .execute(args.toArray(String[]::new));
         return written(exit, lines, errors);
+    }
+
+    /** Releases before 0.2.0 replace {@code @FILE} by its content. That still applies where the literal text does not parse. */
+    private static boolean needsArgumentFile(CommandLine.ParameterException wrong, List<String> args) {
+        return (wrong instanceof CommandLine.UnmatchedArgumentException
+                        || wrong instanceof CommandLine.MissingParameterException)
+                && args.stream().anyMatch(arg -> arg.startsWith("@") && new File(arg.substring(1)).isFile());
     }
 
     private static int written(int exit, PrintWriter lines, PrintWriter errors) {

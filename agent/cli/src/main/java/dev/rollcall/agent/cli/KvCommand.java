@@ -51,8 +51,8 @@ final class KvCommand {
 
         @Override
         public Integer call() {
-            requireNotNegative("--rev", revision);
-            requireNotNegative("--limit", limit);
+            warnIfNegative("--rev", revision);
+            warnIfNegative("--limit", limit);
             RangeRequest request = RangeRequest.newBuilder()
                     .setKey(range.first())
                     .setRangeEnd(range.end())

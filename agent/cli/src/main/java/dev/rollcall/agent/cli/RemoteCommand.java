@@ -115,14 +115,25 @@ public abstract class RemoteCommand implements Callable<Integer> {
     final AgentHttp agentHttp() {
         try {
             return new AgentHttp(endpoints(), tls(), token());
-        } catch (CommandException e) {
-            if (login == null || String.valueOf(e.getMessage()).contains(EtcdError.AUTH_FAILED.text())) {
+        } catch (CommandException | CommandLine.ParameterException e) {
+            boolean wrongUser = login == null
+                    || e instanceof CommandLine.ParameterException
+                    || String.valueOf(e.getMessage()).contains(EtcdError.AUTH_FAILED.text());
+            if (wrongUser && !hasUserOfEtcdctl()) {
                 throw e;
             }
             err().println("rollcall: continuing without a user: " + PlainText.escape(String.valueOf(e.getMessage())));
             loggedIn = true;
             return new AgentHttp(endpoints(), tls(), null);
         }
+    }
+
+    /** That variable may be meant for another cluster, and releases before 0.2.0 do not read it for HTTP. */
+    private boolean hasUserOfEtcdctl() {
+        String user = Commands.environment(spec).get("ETCDCTL_USER");
+        return user != null
+                && user.equals(spec.findOption("--user").getValue())
+                && spec.findOption("--token").getValue() == null;
     }
 
     final BlockingEtcdClient etcdClient() {
@@ -170,6 +181,13 @@ public abstract class RemoteCommand implements Callable<Integer> {
     final void requireNotNegative(String option, long value) {
         if (value < 0) {
             throw usage(option + " must not be negative");
+        }
+    }
+
+    /** For options that etcd reads as not set if they are negative. */
+    final void warnIfNegative(String option, long value) {
+        if (value < 0) {
+            err().println("rollcall: " + option + " is ignored, because it is negative");
         }
     }
 

@@ -141,8 +141,8 @@ final class ServiceRoutes {
 
     /** With the parameter {@code hash}, it waits until the service has another {@code ContentHash}. */
     void service(RoutingContext context) {
-        BlockingParameters parameters = BlockingParameters.parse(context);
         String known = context.request().getParam("hash", "");
+        long timeoutMs = known.isEmpty() ? 0 : BlockingParameters.parse(context).timeoutMs();
         withService(context, service -> {
             if (!hash(service).equals(known)) {
                 send(context, service);
@@ -155,7 +155,7 @@ final class ServiceRoutes {
                             .isPresent());
             waiting.await(
                     context,
-                    parameters.timeoutMs(),
+                    timeoutMs,
                     wake -> lookup.observe(
                             instance.service(),
                             (view, reset) ->

@@ -61,7 +61,15 @@ public final class ConfigLoader {
      * @throws ConfigException if the configuration is invalid; the process then exits with code 2
      */
     public static AgentConfig load(String[] args, Map<String, String> environment) throws ConfigException {
-        return new ConfigLoader(Settings.read(List.of(args), environment), environment).load();
+        Settings settings = Settings.read(List.of(args), environment);
+        try {
+            return new ConfigLoader(settings, environment).load();
+        } catch (ConfigException e) {
+            if (!settings.keepLastOfRepeatedLists(e)) {
+                throw e;
+            }
+            return new ConfigLoader(settings, environment).load();
+        }
     }
 
     /** Whether the environment sets any agent flag, so that a start without arguments runs an agent. */
@@ -195,7 +203,7 @@ public final class ConfigLoader {
                 zone,
                 settings.bool(Flag.PROTECTION, true),
                 settings.bool(Flag.ENABLE_SCRIPT_CHECKS, false),
-                DnsFlags.read(settings, zone),
+                DnsFlags.read(settings, zone, warnings),
                 settings.value(Flag.HOLD_SERVICES, Set.of(), ConfigLoader::serviceNames),
                 settings.bool(Flag.HOLD_USED_ONLY, false),
                 configured.node());

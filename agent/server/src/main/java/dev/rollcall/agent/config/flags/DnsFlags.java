@@ -33,23 +33,26 @@ final class DnsFlags {
     private DnsFlags() {}
 
     /** @param zone zone of the agent; empty for none */
-    static DnsConfig read(Settings settings, String zone) throws ConfigException {
+    static DnsConfig read(Settings settings, String zone, List<String> warnings) throws ConfigException {
         List<HostPort> listen = settings.value(Flag.DNS_LISTEN, List.of(), DnsFlags::addresses);
         return new DnsConfig(
                 listen,
                 settings.value(Flag.DNS_DOMAIN, DnsZone.DEFAULT_DOMAIN, DnsFlags::domain),
                 settings.value(Flag.DNS_TTL, 0, DnsFlags::ttl),
-                servers(settings.get(Flag.DNS_RECURSOR), listen),
+                servers(settings.get(Flag.DNS_RECURSOR), listen, warnings),
                 settings.value(Flag.DNS_BALANCE, DnsBalance.ROUND_ROBIN, text -> balance(text, zone)),
-                servers(settings.get(Flag.DNS_FALLBACK), listen));
+                servers(settings.get(Flag.DNS_FALLBACK), listen, warnings));
     }
 
-    private static List<HostPort> servers(Settings.@Nullable Setting setting, List<HostPort> listen)
-            throws ConfigException {
-        List<HostPort> servers = Values.read(setting, List.of(), DnsFlags::recursors);
-        for (HostPort server : servers) {
+    private static List<HostPort> servers(
+            Settings.@Nullable Setting setting, List<HostPort> listen, List<String> warnings) throws ConfigException {
+        List<HostPort> servers = new ArrayList<>();
+        for (HostPort server : Values.read(setting, List.<HostPort>of(), DnsFlags::recursors)) {
             if (setting != null && listen.stream().anyMatch(own -> receives(own, server))) {
-                throw setting.wrong(server + " is the --dns-listen address of this agent: use another name server");
+                warnings.add(setting.origin() + ": " + server
+                        + " is ignored, because it is the --dns-listen address of this agent: use another name server");
+            } else {
+                servers.add(server);
             }
         }
         return servers;

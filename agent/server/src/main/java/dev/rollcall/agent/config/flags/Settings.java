@@ -74,6 +74,9 @@ final class Settings {
             Flag.LOG_LEVEL);
 
     private final Map<Flag, Setting> given = new EnumMap<>(Flag.class);
+    /** The last values of the list flags that were given more than once. */
+    private final Map<Flag, Setting> lastOfLists = new EnumMap<>(Flag.class);
+
     private final List<String> warnings = new ArrayList<>();
     private final List<WatchedFile<?>> files = new ArrayList<>();
     /** Flags of etcd without an effect, by their origin. */
@@ -255,7 +258,28 @@ final class Settings {
         return etcdFlagsOnLine;
     }
 
+    /**
+     * Lets only the last value of each repeated list count, as in etcd and before 0.2.0, for values that are not valid together.
+     *
+     * @return false, without a change, if the error is not about a repeated list
+     */
+    boolean keepLastOfRepeatedLists(ConfigException error) {
+        if (lastOfLists.values().stream().noneMatch(last -> error.line().contains(last.origin()))) {
+            return false;
+        }
+        files.clear();
+        lastOfLists.forEach((flag, last) -> {
+            given.replace(flag, last);
+            warnings.removeIf(warning -> warning.startsWith(last.origin() + " is repeated"));
+            warnings.add(last.origin() + RepeatedFlags.ONLY_LAST);
+        });
+        return true;
+    }
+
     private void put(Flag flag, Setting setting) {
+        if (flag.list() && !flag.repeated() && given.containsKey(flag)) {
+            lastOfLists.put(flag, setting);
+        }
         given.merge(flag, setting, (first, next) -> RepeatedFlags.combine(flag, first, next, warnings));
     }
 
