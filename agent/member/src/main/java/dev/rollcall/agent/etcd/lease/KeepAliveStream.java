@@ -85,14 +85,13 @@ final class KeepAliveStream extends ServedStream {
         if (ended()) {
             return;
         }
-        if (pending.size() >= pendingMax || !openStreams.reserve(RENEWAL_BYTES)) {
-            end(EtcdError.TOO_MANY_REQUESTS.exception());
-            return;
-        }
         try {
             LeaseKeepAliveRequest request = Requests.parse(LeaseKeepAliveRequest.parser(), message);
             long id = request.getID();
             access.accept(id);
+            if (pending.size() >= pendingMax || !openStreams.reserve(RENEWAL_BYTES)) {
+                throw EtcdError.TOO_MANY_REQUESTS.exception();
+            }
             Renewal renewal = new Renewal(
                     headers.at(revision.getAsLong()),
                     id,

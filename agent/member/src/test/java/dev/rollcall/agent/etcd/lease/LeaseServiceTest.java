@@ -88,6 +88,18 @@ class LeaseServiceTest {
     }
 
     @Test
+    void refusedRenewalHoldsNoMemory() {
+        TestSink sink = new TestSink();
+        StreamCall stream = local.open(EtcdMethod.LEASE_KEEP_ALIVE, CallContext.INTERNAL, sink);
+        long held = local.onLoop(() -> {
+            stream.message(new byte[] {-1});
+            return local.backend.openStreams().reservedBytes();
+        });
+        assertTrue(sink.ended.isDone());
+        assertEquals(0, held);
+    }
+
+    @Test
     void choosesIdIfNoneIsGiven() {
         LeaseGrantResponse first = grant(0, 60);
         assertTrue(first.getID() > 0);
