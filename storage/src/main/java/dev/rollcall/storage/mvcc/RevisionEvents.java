@@ -15,6 +15,8 @@ public final class RevisionEvents {
     /** The encoded events of a larger revision are not kept. */
     private static final int MAX_ENCODED_BYTES = 128 << 10;
 
+    private static final int MAX_SMALL_EVENTS = 1_024;
+
     private final Revision[] rows;
     private final byte[][] values;
     private final long sizeBytes;
@@ -38,6 +40,11 @@ public final class RevisionEvents {
     /** Number of events; at least 1. */
     public int size() {
         return rows.length;
+    }
+
+    /** Whether there are too many events to deliver them to all watchers at once. */
+    public boolean isLarge() {
+        return rows.length > MAX_SMALL_EVENTS;
     }
 
     /** Creates all events. */

@@ -156,14 +156,15 @@ public final class RevisionFeed {
     void add(RevisionEvents events) {
         long revision = events.revision();
         long size = events.sizeBytes();
+        boolean skipped = size > limitBytes || events.isLarge();
         long start = ringStart;
-        while (start < revision && (bytes + size > limitBytes || revision - start >= RING_REVISIONS)) {
+        while (start < revision && (skipped || bytes + size > limitBytes || revision - start >= RING_REVISIONS)) {
             RevisionEvents oldest = ring.getAndSet(slot(start), null);
             bytes -= oldest == null ? 0 : oldest.sizeBytes();
             start++;
         }
-        if (size > limitBytes) {
-            // Larger than the ring: watchers read it as history.
+        if (skipped) {
+            // Watchers read it as history, on a worker.
             start = revision + 1;
         } else {
             ring.set(slot(revision), events);

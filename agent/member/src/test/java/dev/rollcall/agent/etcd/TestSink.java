@@ -16,6 +16,9 @@ public final class TestSink implements StreamSink {
     /** Completes when the stream ends, with the error or null. */
     public final CompletableFuture<@Nullable EtcdException> ended = new CompletableFuture<>();
 
+    /** Runs on the event loop before a message is stored. */
+    public volatile Runnable onMessage = () -> {};
+
     private @Nullable Runnable onWritable;
     private boolean writable = true;
 
@@ -27,6 +30,7 @@ public final class TestSink implements StreamSink {
         if (ended.isDone()) {
             throw new IllegalStateException("sent after the end");
         }
+        onMessage.run();
         messages.add(message);
         if (--readable <= 0) {
             writable = false;

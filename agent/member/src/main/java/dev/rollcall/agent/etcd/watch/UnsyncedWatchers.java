@@ -19,6 +19,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -31,6 +33,8 @@ import java.util.function.Supplier;
  * the past therefore cannot delay those that have almost caught up. Only one read of history and one lookup of previous
  * values run at a time, which limits memory independently of the number of watchers. Watchers whose client does not read
  * are skipped until it does.
+ *
+ * <p>A {@link LargeRevision} is a step of its own, for a few watchers at a time. Workers find and encode their events.
  *
  * <p>A small event may have replaced a large value. A lookup of previous values therefore ends after the revision in which
  * it reaches {@link #PREVIOUS_BYTES}, and the next step continues after that revision. The values count as a large response
@@ -46,6 +50,9 @@ final class UnsyncedWatchers {
     /** Delay before a lookup is retried that was refused for lack of memory. */
     private static final long RETRY_MS = 20;
 
+    /** Most events of one revision that the event loop encodes for a watcher. */
+    private static final int MAX_INLINE_EVENTS = 4_096;
+
     private final WatchHub hub;
     private final Vertx vertx;
     private final Context context;
@@ -56,6 +63,8 @@ final class UnsyncedWatchers {
     private boolean scheduled;
     private boolean readingHistory;
     private boolean resolving;
+    /** Running tasks for a large revision. The next read of history waits for them, which limits their memory. */
+    private int largeTasks;
     /** Whether the last lookup was too large for all of its watchers together. */
     private boolean oneByOne;
 
@@ -119,7 +128,7 @@ final class UnsyncedWatchers {
                 below = Math.min(below, watcher.next);
             }
         }
-        if (!readingHistory && (above != NONE || below != NONE)) {
+        if (!readingHistory && largeTasks == 0 && (above != NONE || below != NONE)) {
             readHistory(feed, above != NONE ? above : below);
         }
         if (inRing != NONE) {
@@ -171,16 +180,57 @@ final class UnsyncedWatchers {
                 .onComplete(read -> {
                     readingHistory = false;
                     if (read.succeeded()) {
-                        List<RevisionEvents> revisions = read.result();
-                        // An empty result is possible only at the very beginning, because revision 1 has no events.
-                        long through = revisions.isEmpty() ? to : last(revisions);
-                        historyCursor = through + 1;
-                        deliver(feed, revisions, from, through);
+                        deliverHistory(feed, read.result(), from, to);
                     } else {
                         failed(read, from);
                     }
                     schedule();
                 });
+    }
+
+    private void deliverHistory(RevisionFeed feed, List<RevisionEvents> read, long from, long to) {
+        if (!read.isEmpty() && read.get(0).isLarge()) {
+            RevisionEvents large = read.get(0);
+            long revision = large.revision();
+            historyCursor = revision + 1;
+            List<Watcher> watchers = receivers(from, revision);
+            onWorker(watchers, () -> LargeRevision.match(large, watchers), chosen -> {
+                chosen.keySet().removeIf(watcher -> watcher.state != Watcher.State.UNSYNCED || !canReceive(watcher));
+                dispatch(feed, chosen, revision);
+            });
+            return;
+        }
+        List<RevisionEvents> small =
+                read.stream().takeWhile(one -> !one.isLarge()).toList();
+        // An empty result is possible only at the very beginning, because revision 1 has no events.
+        long through = small.isEmpty() ? to : last(small);
+        historyCursor = through + 1;
+        deliver(feed, small, from, through);
+    }
+
+    /** Runs a task for a large revision. Its watchers get no other events meanwhile, but may be closed. */
+    private <T> void onWorker(List<Watcher> watchers, Callable<T> task, Consumer<T> then) {
+        largeTasks++;
+        watchers.forEach(watcher -> watcher.state = Watcher.State.RESOLVING);
+        vertx.executeBlocking(task, false).onComplete(done -> {
+            largeTasks--;
+            watchers.stream()
+                    .filter(watcher -> watcher.state == Watcher.State.RESOLVING)
+                    .forEach(watcher -> watcher.state = Watcher.State.UNSYNCED);
+            if (done.succeeded()) {
+                then.accept(done.result());
+            } else {
+                watchers.forEach(watcher -> watcher.stream().end(Failures.asEtcd(done.cause())));
+            }
+            schedule();
+        });
+    }
+
+    private List<Watcher> receivers(long from, long through) {
+        return index.all().stream()
+                .filter(watcher -> watcher.next >= from && watcher.next <= through)
+                .filter(watcher -> watcher.state == Watcher.State.UNSYNCED && canReceive(watcher))
+                .toList();
     }
 
     /**
@@ -202,12 +252,7 @@ final class UnsyncedWatchers {
     /** Delivers these revisions to all watchers whose cursor is between {@code from} and {@code through}. */
     private void deliver(RevisionFeed feed, List<RevisionEvents> revisions, long from, long through) {
         Map<Watcher, List<WatchedEvent>> eventsByWatcher = new HashMap<>();
-        for (Watcher watcher : index.all()) {
-            boolean within = watcher.next >= from && watcher.next <= through;
-            if (within && watcher.state == Watcher.State.UNSYNCED && canReceive(watcher)) {
-                eventsByWatcher.put(watcher, new ArrayList<>());
-            }
-        }
+        receivers(from, through).forEach(watcher -> eventsByWatcher.put(watcher, new ArrayList<>()));
         for (WatchedEvent event : WatchedEvent.of(revisions)) {
             index.forEachOf(event, watcher -> {
                 List<WatchedEvent> events = eventsByWatcher.get(watcher);
@@ -216,6 +261,10 @@ final class UnsyncedWatchers {
                 }
             });
         }
+        dispatch(feed, eventsByWatcher, through);
+    }
+
+    private void dispatch(RevisionFeed feed, Map<Watcher, List<WatchedEvent>> eventsByWatcher, long through) {
         Set<WatchedEvent> toResolve = new LinkedHashSet<>();
         Map<Watcher, List<WatchedEvent>> unresolvedWatchers = new HashMap<>();
         eventsByWatcher.forEach((watcher, events) -> {
@@ -240,7 +289,16 @@ final class UnsyncedWatchers {
 
     private void send(Watcher watcher, List<WatchedEvent> events, long through) {
         // An earlier send may have ended the watcher's stream, or another delivery may have moved its cursor further.
-        if (watcher.state == Watcher.State.UNSYNCED && watcher.next <= through) {
+        if (watcher.state != Watcher.State.UNSYNCED || watcher.next > through) {
+            return;
+        }
+        if (events.size() > MAX_INLINE_EVENTS && events.get(0).revision() == through) {
+            WatchStream stream = watcher.stream();
+            onWorker(
+                    List.of(watcher),
+                    () -> stream.encode(watcher, events),
+                    responses -> watcher.next = stream.sendEncoded(watcher, events, responses));
+        } else {
             watcher.next = watcher.stream().send(watcher, events, through);
         }
     }

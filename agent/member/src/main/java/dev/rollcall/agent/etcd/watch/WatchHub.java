@@ -162,8 +162,8 @@ public final class WatchHub {
         int count = (int) Math.min(stepRevisions, published - nextRevision + 1);
         List<RevisionEvents> pulled = nextRevision < feed.ringStart() ? List.of() : feed.pull(nextRevision, count);
         if (pulled.isEmpty() || pulled.get(0).revision() != nextRevision) {
-            // The ring no longer has all revisions, because this event loop was blocked. All watchers catch up from
-            // their cursor.
+            // The ring no longer has all revisions, because one was large or this event loop was blocked. All
+            // watchers catch up from their cursor.
             long cursor = nextRevision;
             nextRevision = published + 1;
             synced.all().forEach(watcher -> moveToUnsynced(watcher, cursor));

@@ -22,6 +22,7 @@ import dev.rollcall.storage.auth.AuthState;
 import dev.rollcall.storage.auth.Principal;
 import dev.rollcall.storage.mvcc.KeyInterval;
 import io.vertx.core.Vertx;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -349,23 +350,58 @@ public final class WatchStream extends ServedStream {
     }
 
     private long sendPages(Watcher watcher, List<WatchedEvent> events, long through) {
-        int responseBytes = limits.watch().responseBytes();
-        WatchResponseSplitter pages =
-                new WatchResponseSplitter(events, watcher, Math.min(PAGE_BYTES, responseBytes), responseBytes);
+        WatchResponseSplitter pages = pages(watcher, events);
         while (pages.hasNext()) {
             if (!pages.withinRevision() && !writable()) {
                 return pages.nextRevision();
             }
             WatchResponseSplitter.Page page = pages.next();
             long last = pages.hasNext() ? page.lastRevision() : through;
-            WatchResponse head = response(headerRevision(watcher, last), watcher.id())
-                    .setFragment(page.fragment())
-                    .build();
-            sink.send(page.encode(head));
+            sink.send(encodePage(watcher, page, headerRevision(watcher, last)));
             openStreams.events.add(page.events().size());
             watcher.idle = false;
         }
         return through + 1;
+    }
+
+    /** Encodes the events of one revision; empty if they are too large. Any thread. */
+    List<byte[]> encode(Watcher watcher, List<WatchedEvent> events) {
+        List<byte[]> encoded = new ArrayList<>();
+        if (WatchResponseSplitter.countWithin(events, limits.readResponseBytes()) > 0) {
+            WatchResponseSplitter pages = pages(watcher, events);
+            while (pages.hasNext()) {
+                encoded.add(encodePage(watcher, pages.next(), hub.published()));
+            }
+        }
+        return encoded;
+    }
+
+    /** Sends the result of {@link #encode} if the client reads, and returns the watcher's next revision. */
+    long sendEncoded(Watcher watcher, List<WatchedEvent> events, List<byte[]> encoded) {
+        checkAccess();
+        long revision = events.get(0).revision();
+        if (watchers.get(watcher.id()) != watcher || !writable()) {
+            return revision;
+        }
+        if (encoded.isEmpty()) {
+            cancelBefore(watcher, revision);
+            return revision;
+        }
+        encoded.forEach(sink::send);
+        openStreams.events.add(events.size());
+        watcher.idle = false;
+        return revision + 1;
+    }
+
+    private WatchResponseSplitter pages(Watcher watcher, List<WatchedEvent> events) {
+        int responseBytes = limits.watch().responseBytes();
+        return new WatchResponseSplitter(events, watcher, Math.min(PAGE_BYTES, responseBytes), responseBytes);
+    }
+
+    private byte[] encodePage(Watcher watcher, WatchResponseSplitter.Page page, long headerRevision) {
+        return page.encode(response(headerRevision, watcher.id())
+                .setFragment(page.fragment())
+                .build());
     }
 
     /** Past events have the store's revision in the header and new events their own, as in etcd. */

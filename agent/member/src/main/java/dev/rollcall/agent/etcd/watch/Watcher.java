@@ -12,7 +12,7 @@ final class Watcher {
         SYNCED,
         /** Catching up. Served by {@link UnsyncedWatchers}. */
         UNSYNCED,
-        /** Catching up while a worker looks up its previous values. */
+        /** Catching up while a worker finds its events, looks up its previous values, or encodes its responses. */
         RESOLVING,
         /** Cancelled, or its stream has ended. */
         CLOSED

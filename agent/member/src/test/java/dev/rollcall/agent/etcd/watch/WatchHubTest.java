@@ -14,10 +14,14 @@ import dev.rollcall.agent.etcd.MemberBackendFixture;
 import dev.rollcall.agent.etcd.TestSink;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
 import dev.rollcall.agent.etcd.common.ReadWorkers;
+import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.DeleteRangeResponse;
 import dev.rollcall.storage.api.Event;
+import dev.rollcall.storage.api.LeaseGrantRequest;
+import dev.rollcall.storage.api.LeaseRevokeRequest;
+import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.api.WatchCreateRequest;
 import dev.rollcall.storage.api.WatchRequest;
 import dev.rollcall.storage.api.WatchResponse;
@@ -34,6 +38,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Delivery of events to synced and unsynced watchers, and the transitions between the two. */
 class WatchHubTest {
@@ -110,6 +116,61 @@ class WatchHubTest {
             all.add(revision);
         }
         return all;
+    }
+
+    /** A turn of the event loop ends when a task runs that was queued during it. */
+    @ParameterizedTest
+    @CsvSource({"40000,4,false,false", "40000,4,true,true", "4000,40,false,true"})
+    void largeDeletionLeavesTurnsForOtherTasks(int keys, int watchers, boolean previous, boolean byLease) {
+        try (MemberBackendFixture large = new MemberBackendFixture()) {
+            large.member.apply(
+                    CommandKind.LEASE_GRANT,
+                    LeaseGrantRequest.newBuilder().setID(7).setTTL(600).build().toByteArray());
+            TxnRequest.Builder puts = TxnRequest.newBuilder();
+            for (int i = 0; i < keys; i++) {
+                puts.addSuccessBuilder().setRequestPut(putOf("k" + i, "v").setLease(7));
+            }
+            large.member.apply(CommandKind.TXN, puts.build().toByteArray());
+            AtomicInteger inTurn = new AtomicInteger();
+            AtomicInteger mostInTurn = new AtomicInteger();
+            List<TestSink> sinks =
+                    Stream.generate(TestSink::new).limit(watchers).toList();
+            for (TestSink sink : sinks) {
+                WatchCreateRequest.Builder all = on("k").setRangeEnd(bytes("l")).setPrevKv(previous);
+                large.send(
+                        large.open(EtcdMethod.WATCH, CallContext.INTERNAL, sink),
+                        WatchRequest.newBuilder().setCreateRequest(all).build());
+                next(sink);
+                sink.onMessage = () -> {
+                    mostInTurn.accumulateAndGet(inTurn.incrementAndGet(), Math::max);
+                    Vertx.currentContext().runOnContext(nextTurn -> inTurn.set(0));
+                };
+            }
+
+            if (byLease) {
+                large.member.apply(
+                        CommandKind.LEASE_REVOKE,
+                        LeaseRevokeRequest.newBuilder().setID(7).build().toByteArray());
+            } else {
+                large.member.apply(
+                        CommandKind.DELETE_RANGE,
+                        DeleteRangeRequest.newBuilder()
+                                .setKey(bytes("k"))
+                                .setRangeEnd(bytes("l"))
+                                .build()
+                                .toByteArray());
+            }
+
+            Await.until("all have the deletion", () -> sinks.stream().allMatch(sink -> sink.received() > 0));
+            assertTrue(mostInTurn.get() * keys <= 40_000, mostInTurn + " responses in one turn");
+            long later = large.put("k", "later");
+            for (TestSink sink : sinks) {
+                WatchResponse deletion = next(sink);
+                assertEquals(keys, deletion.getEventsCount());
+                assertEquals(previous, deletion.getEvents(keys - 1).hasPrevKv());
+                assertEquals(List.of(later), revisions(sink, 1));
+            }
+        }
     }
 
     /** The hub pauses after each of these deliveries. */
