@@ -75,6 +75,7 @@ public final class ReplicatedState {
     private final AuthCommands authCommands;
     private final ArrayDeque<Sealed> unflushed = new ArrayDeque<>();
     private final PendingBatch pending;
+    private final IndexGuard guard;
     private volatile long applied;
     private volatile long appliedTerm;
 
@@ -90,11 +91,12 @@ public final class ReplicatedState {
         leaseCommands = new LeaseCommands(leases, lessor, writer, pending, maxChanges);
         memberCommands = new MemberCommands(members, pending);
         authCommands = new AuthCommands(auth, pending);
-        image.leases().forEach(leases::grant);
         image.alarms().forEach(alarms::raise);
         image.members().forEach(members::put);
         auth.restore(image.auth());
-        image.forEachRow(writer::restore);
+        guard = new IndexGuard(limits);
+        guard.load(image, writer::restore);
+        image.leases().forEach(leases::grant);
         writer.finishRestore(meta);
         auth.state()
                 .roles()
@@ -148,6 +150,7 @@ public final class ReplicatedState {
         if (entry.index() != applied + 1 || entry.term() < appliedTerm) {
             throw new IllegalStateException("entry " + entry + " after " + applied + "/" + appliedTerm);
         }
+        guard.check(kv.indexBytes() + leases.bytes());
         CommandResult outcome = switch (entry.kind()) {
             case NOOP -> null;
             case NORMAL -> apply(entry, Command.decode(entry.data()), null, new ResponseReservation(memory));

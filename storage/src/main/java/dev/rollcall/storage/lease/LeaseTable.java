@@ -24,7 +24,7 @@ public final class LeaseTable {
     public static final int LEASE_BYTES = 340;
 
     /** Heap use of an attached key, from the object layout. */
-    private static final int KEY_BYTES = 60;
+    public static final int KEY_BYTES = 60;
 
     /** A lease, its keys and its deadline. */
     static final class Lease {

@@ -2,6 +2,7 @@ package dev.rollcall.storage.sqlite;
 
 import dev.rollcall.raft.core.SnapshotMeta;
 import dev.rollcall.raft.driver.SnapshotStore;
+import dev.rollcall.storage.apply.IndexTooLargeException;
 import dev.rollcall.storage.apply.ReplicatedState;
 import dev.rollcall.storage.apply.StateLimits;
 import dev.rollcall.storage.sqlite.SnapshotCounts.Step;
@@ -418,8 +419,10 @@ public final class SqliteSnapshots implements SnapshotStore, AutoCloseable {
                 } else {
                     LOG.warn("the received snapshot at entry {} is damaged", snapshot.index());
                 }
+            } catch (IndexTooLargeException e) {
+                throw e; // every further copy would fail too
             } catch (IOException | RuntimeException e) {
-                // The current state is unaffected and another copy may be good, so no error is fatal.
+                // The current state is unaffected and another copy may be good, so no other error is fatal.
                 LOG.warn("cannot install the snapshot at entry {}: {}", snapshot.index(), e.getMessage());
                 good = false;
             }

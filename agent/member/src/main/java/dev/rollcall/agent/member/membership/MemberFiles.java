@@ -6,6 +6,7 @@ import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.agent.member.api.MemberRemovedException;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.peer.ClusterInfo;
+import dev.rollcall.net.heap.FreeHeap;
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.EntryKind;
@@ -105,7 +106,7 @@ public record MemberFiles(
     /** Limits of the state in memory, from the size of the heap. */
     public static StateLimits stateLimits() {
         HeapShares heap = HeapShares.ofThisProcess();
-        return new StateLimits(heap.valueCacheBytes(), heap.eventCacheBytes());
+        return new StateLimits(heap.valueCacheBytes(), heap.eventCacheBytes(), heap.indexBytes(), FreeHeap::has);
     }
 
     /** The current state file. */
