@@ -78,4 +78,23 @@ class StoredHostsTest {
         hosts.apply(List.of(lease("a0", 1, true)));
         assertEquals(Agent.VANISHED, Objects.requireNonNull(byName().get("a0")).agent());
     }
+
+    @Test
+    void largestUserGivesWayAndFreedSpaceIsNoticed() {
+        for (int i = 0; i < 100; i++) {
+            hosts.apply(List.of(stored("a" + i, 1, 0)));
+        }
+        Pair other = new Pair(
+                AgentRecord.prefixOf("db") + "host/1",
+                stored("host", 1, 0).pair().value(),
+                1,
+                ++revision,
+                0);
+        hosts.apply(List.of(new Change(other, false)));
+        assertTrue(byName().containsKey("host"));
+        assertFalse(hosts.hasSpaceAgain());
+
+        hosts.apply(List.of(change("a0/1", "", true)));
+        assertTrue(hosts.hasSpaceAgain());
+    }
 }
