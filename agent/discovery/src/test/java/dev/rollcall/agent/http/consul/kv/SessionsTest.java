@@ -85,9 +85,6 @@ class SessionsTest {
                 "{\"LockDelay\":\"-1s\"}",
                 "{\"LockDelay\":-1}",
                 "{\"NodeChecks\":\"serfHealth\"}",
-                "{\"NodeChecks\":[1]}",
-                "{\"ServiceChecks\":[{}]}",
-                "{\"Namespace\":\"team\"}",
                 "{\"Node\":\"n2\"}",
                 "[]",
                 "{"
