@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalTime;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -72,6 +73,8 @@ class InstanceCommandsTest {
                 "deregister db ..|is not the name of a service or the ID",
                 "drain orders --id=|is not the name of a service or the ID",
                 "drain orders/o-1 --id o-2|name the instance once",
+                "drain orders/o-1 --until-restart|--until-restart takes no ID",
+                "handover --undo --for 1m|--undo takes no --for",
                 "drain --id o-1|needs the name of the service",
                 "drain orders/o-1 --undo --for 1h|--undo takes no",
                 "drain orders/o-1 --for 1h --until 18:00|contradict each other",
@@ -121,6 +124,37 @@ class InstanceCommandsTest {
         assertTrue(run(1, "drain --reason disk").endsWith("not here; already changed: [a/1]\n"));
         assertTrue(run(1, "drain c --reason disk").contains("rollcall drain c --id ID"));
         assertTrue(run(1, "drain c").contains("rollcall drain c --id ID"));
+    }
+
+    @Test
+    void undoNamesWhatStaysDrainedAtOtherAgents() {
+        responses.put("POST /v1/agent/drain", "{'services':[{'service':'web','id':'a','status':'passing'}]}");
+        responses.put(
+                "GET /v1/services/web?all=true",
+                "{'instances':[{'id':'a','status':'draining'},{'id':'b','status':'draining'}]}");
+        List<String> warnings = run(0, "drain web --undo")
+                .lines()
+                .filter(line -> line.contains("still draining"))
+                .toList();
+        assertEquals(1, warnings.size(), warnings::toString);
+        assertTrue(warnings.get(0).contains("rollcall drain web/b --undo"), warnings::toString);
+    }
+
+    @Test
+    void drainsUntilTheRestartByOptionOrVariable() {
+        responses.put("POST /v1/agent/drain", "{'services':[]}");
+        run(0, "drain --until-restart");
+        List<String> drain =
+                List.of("drain", "--endpoints=127.0.0.1:" + agent.getAddress().getPort());
+        PrintStream out = new PrintStream(output, true, UTF_8);
+        assertEquals(0, Commands.run(drain, Map.of("ROLLCALL_DRAIN_UNTIL_RESTART", "Yes\r"), out, out));
+        assertEquals(2, Commands.run(drain, Map.of("ROLLCALL_DRAIN_UNTIL_RESTART", "maybe"), out, out));
+        assertEquals(Collections.nCopies(2, "POST /v1/agent/drain {'untilRestart':true}"), changes);
+    }
+
+    @Test
+    void handoverFailsAtAnAgentThatWouldDrain() {
+        assertTrue(run(1, "handover").contains("its stop drains its services"));
     }
 
     @Test
