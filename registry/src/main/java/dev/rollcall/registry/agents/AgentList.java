@@ -62,7 +62,7 @@ public final class AgentList {
 
     /**
      * Returns agents, ordered by id. Of the runs of an agent, only the last one at each address counts, and none that has vanished
-     * if another one is alive. No user hides the agents of another one.
+     * if another one is alive. No user hides the agents of another one. A conflict shows that a run is an agent of its own.
      *
      * @param service selects the agents whose clients use it; null for all
      * @param stale whether one member responds, which works without a quorum
@@ -102,7 +102,8 @@ public final class AgentList {
                 byKey.put(key, new Entry(agent.shown(agent.role(), agent.services()), false, claimant));
                 long bytes = ENTRY_BYTES
                         + Footprint.of(key, agent.id(), agent.address(), agent.role(), agent.zone(), agent.version())
-                        + Footprint.of(agent.services().toArray(String[]::new));
+                        + Footprint.of(agent.services().toArray(String[]::new))
+                        + Footprint.of(agent.conflicts().toArray(String[]::new));
                 budget.put(key, bytes).forEach(byKey::remove);
             }
         }
@@ -129,7 +130,8 @@ public final class AgentList {
                     previous = identity;
                     addresses.clear();
                 }
-                if (addresses.add(entry.agent().address())
+                if ((addresses.add(entry.agent().address())
+                                || !entry.agent().conflicts().isEmpty())
                         && (first || entry.alive())
                         && (service == null || entry.alive())) {
                     shown.add(entry);

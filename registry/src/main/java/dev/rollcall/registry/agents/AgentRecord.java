@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param uses the services that its clients have used in the last hour
  * @param usesMore whether {@code uses} has reached its limit
  * @param vanished when its lease was found to have expired; null before
+ * @param conflicts its instances, as {@code service/id}, that another agent has registered
  */
 @API(status = API.Status.INTERNAL)
 public record AgentRecord(
@@ -42,7 +43,8 @@ public record AgentRecord(
         List<String> uses,
         boolean usesMore,
         @Nullable Instant vanished,
-        NodeState node) {
+        NodeState node,
+        List<String> conflicts) {
     public static final String PREFIX = "rollcall/agents/";
     public static final String ALIVE = "/alive";
 
@@ -51,6 +53,8 @@ public record AgentRecord(
 
     /** Maximum number of {@link #services}, and of {@link #uses}. */
     public static final int MAX_NAMES = 1_000;
+
+    public static final int MAX_CONFLICTS = 10;
 
     /** How long an agent that has vanished stays listed. */
     public static final Duration VANISHED_FOR = Duration.ofHours(1);
@@ -72,7 +76,7 @@ public record AgentRecord(
     }
 
     /** Returns the part of a key that all runs of an agent share. */
-    static String agentOf(String key) {
+    public static String agentOf(String key) {
         return key.substring(0, key.lastIndexOf('/') + 1);
     }
 
@@ -92,6 +96,9 @@ public record AgentRecord(
                 .put("started", started == null ? null : started.toString())
                 .put("services", new JsonArray(services))
                 .put("instances", instances);
+        if (!conflicts.isEmpty()) {
+            json.put("conflicts", new JsonArray(conflicts));
+        }
         return vanished == null ? json : json.put("vanished", vanished.toString());
     }
 
@@ -101,7 +108,7 @@ public record AgentRecord(
     }
 
     /** Returns null if a value is no record. Any client of the store may have written it. */
-    static @Nullable AgentRecord decode(String value) {
+    public static @Nullable AgentRecord decode(String value) {
         if (value.length() > MAX_CHARACTERS) {
             return null;
         }
@@ -120,7 +127,12 @@ public record AgentRecord(
                     names(json, "uses"),
                     json.getBoolean("usesMore", false),
                     json.containsKey("vanished") ? Instant.parse(json.getString("vanished")) : null,
-                    NodeState.decode(json.getJsonObject("node", new JsonObject())));
+                    NodeState.decode(json.getJsonObject("node", new JsonObject())),
+                    json.getJsonArray("conflicts", new JsonArray()).stream()
+                            .map(String::valueOf)
+                            .filter(name -> name.matches("[a-z0-9-]{1,63}/[a-z0-9-]{1,63}"))
+                            .limit(MAX_CONFLICTS)
+                            .toList());
         } catch (DecodeException
                 | ClassCastException
                 | NullPointerException
@@ -158,6 +170,9 @@ public record AgentRecord(
                 List.of(),
                 usesMore,
                 vanished,
-                NodeState.NONE);
+                NodeState.NONE,
+                conflicts.stream()
+                        .filter(name -> readable.contains(name.substring(0, name.indexOf('/'))))
+                        .toList());
     }
 }

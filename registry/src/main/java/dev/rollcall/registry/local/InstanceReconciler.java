@@ -90,6 +90,9 @@ final class InstanceReconciler implements SharedLease.Holder {
 
         long drainDelayMs();
 
+        /** Another agent has taken the id, or has given it up. */
+        void conflictChanged();
+
         /** Applies a request of another agent, and completes when it is saved. */
         Future<Void> apply(InstanceRequest request);
 
@@ -136,6 +139,10 @@ final class InstanceReconciler implements SharedLease.Holder {
 
     AgentIdentity agent() {
         return agent;
+    }
+
+    boolean isInConflict() {
+        return conflictingAgent != null;
     }
 
     RegistrationState state() {
@@ -329,6 +336,13 @@ final class InstanceReconciler implements SharedLease.Holder {
         }
         refusal = reason;
         endWaiters(waiter -> waiter.fail(refused));
+        SharedLease lease = lease();
+        if (RenewedLease.lacksPermission(cause)
+                && lease != null
+                && keys.instance().isAttachedTo(lease.id())) {
+            // This agent can neither change nor delete the record, so it has to expire.
+            lease.denied(lease.id());
+        }
     }
 
     private Future<Void> step() {
@@ -348,7 +362,10 @@ final class InstanceReconciler implements SharedLease.Holder {
         if (stored != null && !owns(stored)) {
             return handleConflict(stored.agent());
         }
-        conflictingAgent = null;
+        if (conflictingAgent != null) {
+            conflictingAgent = null;
+            desired.conflictChanged();
+        }
         Pair record = stored == null ? null : keys.instance().pair();
         InstanceRequest request = record == null ? null : InstanceRequest.in(record.value());
         if (record != null && request != null && request.reply() == null) {
@@ -567,7 +584,7 @@ final class InstanceReconciler implements SharedLease.Holder {
                     if (probe.failed()) {
                         return Future.failedFuture(denial);
                     }
-                    lease.notFound(leaseId);
+                    lease.denied(leaseId);
                     return Future.failedFuture("the lease has a key that this agent may not write");
                 });
     }
@@ -577,6 +594,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         loggedStatus = null;
         if (!other.equals(conflictingAgent)) {
             conflictingAgent = other;
+            desired.conflictChanged();
             LOG.error(
                     "{} is already registered by agent {} (epoch {}), this is agent {} (epoch {}):"
                             + " change --service-id of one of them, or stop one",

@@ -63,6 +63,7 @@ public final class LocalServices {
     private final Registrations registrations;
     private final LocalNode node;
     private final Handover handover;
+    private final Namesakes namesakes;
     private final @Nullable SavedServicesFile file;
 
     /**
@@ -113,6 +114,7 @@ public final class LocalServices {
                 options.runtimeCommands());
         this.node = new LocalNode(shared, registrations, this::saveAll);
         this.handover = new Handover(shared, registrations);
+        this.namesakes = new Namesakes(shared, registrations);
         Path saved = options.savedServices();
         if (saved == null) {
             this.file = null;
@@ -166,6 +168,7 @@ public final class LocalServices {
         this.shared = services.shared;
         this.node = services.node;
         this.handover = services.handover;
+        this.namesakes = services.namesakes;
         this.file = services.file;
         this.user = user;
     }
@@ -358,6 +361,16 @@ public final class LocalServices {
             // Deferred, so that a registration and the status of its checks share one save.
             loop.run(() -> saveOrWarn(false).onComplete(saved));
             return saved.future();
+        }
+
+        @Override
+        public void conflictChanged() {
+            registrations.changed();
+        }
+
+        @Override
+        public void foundOwnName() {
+            namesakes.lookSoon();
         }
 
         @Override

@@ -135,7 +135,12 @@ public final class Presence {
                 uses.stream().limit(AgentRecord.MAX_NAMES).toList(),
                 uses.size() > AgentRecord.MAX_NAMES,
                 null,
-                node.state());
+                node.state(),
+                all.stream()
+                        .filter(Registration::isInConflict)
+                        .map(Registration::name)
+                        .limit(AgentRecord.MAX_CONFLICTS)
+                        .toList());
     }
 
     private void expireUses() {

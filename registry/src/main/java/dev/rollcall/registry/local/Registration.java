@@ -104,6 +104,12 @@ final class Registration implements InstanceReconciler.Desired {
         Future<Void> save(Registration registration);
 
         long drainDelayMs();
+
+        /** See {@link Registration#isInConflict}. */
+        default void conflictChanged() {}
+
+        /** The store had a record with the name of this agent: that of an earlier run, or of another agent with this name. */
+        default void foundOwnName() {}
     }
 
     /**
@@ -228,6 +234,11 @@ final class Registration implements InstanceReconciler.Desired {
     /** See {@link InstanceReconciler#isInStore}. */
     boolean isInStore() {
         return reconciler.isInStore();
+    }
+
+    /** Whether another agent has registered the same id. */
+    boolean isInConflict() {
+        return reconciler.isInConflict();
     }
 
     RegistrationState state() {
@@ -612,6 +623,11 @@ final class Registration implements InstanceReconciler.Desired {
     }
 
     @Override
+    public void conflictChanged() {
+        owner.conflictChanged();
+    }
+
+    @Override
     public Future<Void> apply(InstanceRequest request) {
         override(request.change().receivedAt(now()));
         return owner.save(this);
@@ -621,6 +637,8 @@ final class Registration implements InstanceReconciler.Desired {
     public void found(Instance earlier, boolean handedOver) {
         if (external || handedOver) {
             checks.takeOver(earlier.details().checks());
+        } else {
+            owner.foundOwnName();
         }
         if (external) {
             // The record is all that the previous checker has left.

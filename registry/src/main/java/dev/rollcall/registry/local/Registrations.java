@@ -70,6 +70,11 @@ final class Registrations {
         onChange = listener;
     }
 
+    /** Tells that listener of a change inside a registration. */
+    void changed() {
+        onChange.run();
+    }
+
     private void add(Registration registration) {
         onChange.run();
         registration.setNode(node);
@@ -194,9 +199,7 @@ final class Registrations {
                         .toList(),
                 maintenance,
                 agentMaintenance,
-                instances,
-                SavedNode.NONE,
-                null);
+                instances);
     }
 
     /** Returns the part of {@link #saved()} for an instance, or for the one that has its id now. */

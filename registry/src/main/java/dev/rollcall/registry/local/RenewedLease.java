@@ -59,11 +59,14 @@ public final class RenewedLease {
     /** A lease with one key whose permission was revoked is of no use to the other keys, so it counts as lost. */
     private Future<Long> renew(long lease) {
         return store.renew(lease)
-                .recover(cause -> cause instanceof KeyValueException refused
-                                && refused.isDenied()
-                                && String.valueOf(cause.getMessage()).endsWith("permission denied")
-                        ? Future.succeededFuture(0L)
-                        : Future.failedFuture(cause));
+                .recover(cause -> lacksPermission(cause) ? Future.succeededFuture(0L) : Future.failedFuture(cause));
+    }
+
+    /** Whether the store knows the user and denies it a key. After a failed login, another lease would not help. */
+    static boolean lacksPermission(Throwable cause) {
+        return cause instanceof KeyValueException refused
+                && refused.isDenied()
+                && String.valueOf(cause.getMessage()).endsWith("permission denied");
     }
 
     /** Stops renewing the lease without revoking it, and returns its id. */

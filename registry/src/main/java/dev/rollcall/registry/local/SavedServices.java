@@ -31,9 +31,17 @@ record SavedServices(
         Map<String, SavedInstance> instances,
         SavedNode node,
         Handover.@Nullable Lease handover) {
-    static final SavedServices NONE = new SavedServices(List.of(), Map.of(), null, Map.of(), SavedNode.NONE, null);
+    static final SavedServices NONE = new SavedServices(List.of(), Map.of(), null, Map.of());
 
     private static final int VERSION = 1;
+
+    SavedServices(
+            List<ServiceDefinition> services,
+            Map<String, String> maintenance,
+            @Nullable String agentMaintenance,
+            Map<String, SavedInstance> instances) {
+        this(services, maintenance, agentMaintenance, instances, SavedNode.NONE, null);
+    }
 
     SavedServices {
         services = List.copyOf(services);

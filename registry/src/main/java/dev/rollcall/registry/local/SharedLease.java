@@ -134,11 +134,21 @@ final class SharedLease {
         revocableNanos = loop.nanoTime() + CALL_TIMEOUT_MS * 1_000_000;
     }
 
-    /** The store has refused a write, because it does not know this lease or denies one of its keys. */
+    /** The store has refused a write, because it does not know this lease. */
     void notFound(long id) {
         if (id == lease.id()) {
             lease.detach();
             lost();
+        }
+    }
+
+    /** The user of this agent has lost the permission for a key of this lease. The other keys move to a new one. */
+    void denied(long id) {
+        if (id != 0 && id == lease.id()) {
+            lease.detach();
+            LOG.warn(
+                    "this agent may no longer write one of its services, which expires; the others move to a new lease");
+            List.copyOf(holders).forEach(Holder::leaseLost);
         }
     }
 

@@ -37,7 +37,8 @@ class StoredHostsTest {
                 List.of(),
                 false,
                 null,
-                NodeState.NONE);
+                NodeState.NONE,
+                List.of());
         return change(id + "/" + start, agent.encode(), false);
     }
 

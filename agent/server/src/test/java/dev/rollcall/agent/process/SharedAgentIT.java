@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonObject;
+import java.io.IOException;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -82,10 +84,15 @@ class SharedAgentIT {
     }
 
     private String status() {
+        return first("status");
+    }
+
+    /** Returns a field of the first instance of the sidecar. */
+    private String first(String field) {
         return new JsonObject(expect(200, Who.LOCAL, "GET /v1/agent"))
                 .getJsonArray("services")
                 .getJsonObject(0)
-                .getString("status");
+                .getString(field);
     }
 
     @Test
@@ -99,9 +106,29 @@ class SharedAgentIT {
     }
 
     @Test
+    void othersLeaveTheLeaseOfARevokedServiceBeforeItsNextRenewal(@TempDir Path files) throws IOException {
+        Path services = Files.writeString(files.resolve("services.yaml"), """
+                services:
+                  - { name: payments, port: 1, ttl: 1h, checks: [] }
+                  - { name: orders, port: 2, ttl: 1h, checks: [] }
+                """);
+        sidecar.kill();
+        sidecar.withArguments("--services-file=" + services).start();
+        callers.awaitStatus(200, Who.LOCAL, port, "GET /v1/services");
+        Await.until(
+                "all are registered",
+                () -> !expect(200, Who.LOCAL, "GET /v1/agent").contains("waiting"));
+        String shared = first("leaseId");
+        callers.etcd(token("root"), voterPort, "auth/user/revoke", "{'name':'host','role':'service-orders'}");
+        Await.until(
+                "payments has another lease",
+                () -> !shared.equals(first("leaseId")) && first("state").equals("registered"));
+    }
+
+    @Test
     void maintenanceOfTheAgentByATeamIsIndependentOfDrains() {
         Who team = token("payments");
-        String override = "POST /v1/services/payments/instances/p1/override ";
+        String override = "POST /v1/services/payments/instances/" + first("id") + "/override ";
         expect(200, Who.LOCAL, override + "{\"drain\":true}");
         expect(200, team, "PUT /v1/agent/maintenance?enable=true");
         expect(200, team, "PUT /v1/agent/maintenance?enable=false");

@@ -37,6 +37,10 @@ final class FleetChecks {
                     "check their machines and their network: 'rollcall agents' has the addresses; stop agents with"
                             + " SIGTERM, so that they drain first"));
         }
+        alive.stream()
+                .filter(agent -> agent.containsKey("conflicts"))
+                .limit(MAX_NAMES)
+                .forEach(agent -> findings.add(conflict(agent, alive)));
         int clients = withValue(alive, "role", "client").size();
         Map<String, List<JsonObject>> versions = alive.stream()
                 .filter(agent -> agent.getValue("version") instanceof String version && !version.isEmpty())
@@ -58,6 +62,18 @@ final class FleetChecks {
                 alive.size() + (alive.size() == 1 ? " agent, " : " agents, ") + clients + " of them client agents"
                         + (vanished.isEmpty() ? "" : "; " + vanished.size() + " more vanished: " + ids(vanished)),
                 findings);
+    }
+
+    private static Finding conflict(JsonObject agent, List<JsonObject> alive) {
+        String id = String.valueOf(agent.getValue("id"));
+        boolean namesake = withValue(alive, "id", id).size() > 1;
+        return new Finding(
+                id + " at " + agent.getValue("address") + " cannot register "
+                        + some(agent.getJsonArray("conflicts").stream()
+                                .map(String::valueOf)
+                                .toList()) + ", because another agent" + (namesake ? " with the same name" : "")
+                        + " has that id",
+                "give each instance its own id" + (namesake ? ", and each agent its own --name" : ""));
     }
 
     private static List<JsonObject> withValue(List<JsonObject> agents, String key, String value) {

@@ -173,7 +173,20 @@ public final class AgentListRoutes {
         JsonArray urls = row.getJsonArray("peerUrls");
         String address = urls.isEmpty() ? "" : urls.getString(0).replaceAll("^.*://\\[?|\\]?:\\d+/?$", "");
         return new Entry(
-                new AgentRecord(name, address, "", "", "", null, List.of(), 0, List.of(), false, null, NodeState.NONE),
+                new AgentRecord(
+                        name,
+                        address,
+                        "",
+                        "",
+                        "",
+                        null,
+                        List.of(),
+                        0,
+                        List.of(),
+                        false,
+                        null,
+                        NodeState.NONE,
+                        List.of()),
                 row.getValue("term") != null,
                 "");
     }

@@ -1,0 +1,66 @@
+package dev.rollcall.registry.local;
+
+import dev.rollcall.net.text.PlainText;
+import dev.rollcall.registry.agents.AgentRecord;
+import dev.rollcall.registry.port.KeyValue.Pair;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs if this agent has replaced an instance of another one with the same name. The replaced record looks like that of an earlier
+ * run, but an agent that still runs reports the conflict in its {@link AgentRecord}. Confined to its loop.
+ */
+final class Namesakes {
+    private static final Logger LOG = LoggerFactory.getLogger(Namesakes.class);
+    private static final long DELAY_MS = 3_000;
+    private static final int LOOKS = 3;
+
+    private final Registration.Shared shared;
+    private final Registrations registrations;
+    private long timer = -1;
+
+    Namesakes(Registration.Shared shared, Registrations registrations) {
+        this.shared = shared;
+        this.registrations = registrations;
+    }
+
+    /** Reads the records with the name of this agent a few times, because the other agent needs a moment to write its own. */
+    void lookSoon() {
+        lookLater(LOOKS);
+    }
+
+    private void lookLater(int looks) {
+        shared.loop().cancel(timer);
+        if (looks > 0) {
+            timer = shared.loop().after(DELAY_MS + shared.store().spreadMs(), () -> look(looks));
+        }
+    }
+
+    private void look(int looks) {
+        lookLater(looks - 1);
+        String prefix = AgentRecord.agentOf(AgentRecord.key(shared.user().or(""), shared.agent()));
+        var unused = shared.store().scan(prefix, false, page -> shared.loop().run(() -> page.forEach(this::report)));
+    }
+
+    private void report(Pair pair) {
+        AgentRecord other = AgentRecord.decode(pair.value());
+        if (other == null || other.vanished() != null) {
+            return;
+        }
+        List<String> taken = registrations.all().stream()
+                .filter(own -> !own.isInConflict())
+                .map(Registration::name)
+                .filter(other.conflicts()::contains)
+                .toList();
+        if (!taken.isEmpty()) {
+            lookLater(0);
+            LOG.error(
+                    "the agent at {} also has the name {}, and this agent has replaced its registration of {}: give each agent its own --name,"
+                            + " and each instance its own id",
+                    PlainText.escape(other.address()),
+                    shared.agent().id(),
+                    String.join(", ", taken));
+        }
+    }
+}
