@@ -26,8 +26,6 @@ import io.vertx.core.Promise;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.NetworkInterface;
-import java.net.SocketException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -58,8 +56,6 @@ public final class DnsServer {
     private final @Nullable EventLoopGroup loop;
     /** Listen addresses, except wildcards. */
     private final List<String> ownAddresses;
-
-    private final List<Channel> listeners = new ArrayList<>();
 
     public DnsServer(DnsConfig config, Metrics metrics) {
         DnsMetrics counts = new DnsMetrics(metrics);
@@ -93,7 +89,7 @@ public final class DnsServer {
 
     /** Returns the maximum number of file descriptors. */
     public static long files(DnsConfig config) {
-        return (config.listen().isEmpty() ? 0 : maxConnections() + 16L)
+        return (config.listen().isEmpty() ? 0 : maxConnections() + (long) WildcardSockets.MAX_SOCKETS)
                 + (config.recursors().isEmpty() ? 0 : Forwarder.MAX_PENDING)
                 + (config.fallbacks().isEmpty() ? 0 : Forwarder.MAX_PENDING);
     }
@@ -165,13 +161,7 @@ public final class DnsServer {
         // Bind TCP first: it always fails if the port is in use, whereas UDP ports can be shared with another process.
         return bound(bindTcp(address))
                 .compose(v -> bound(bindUdp(address)))
-                .onSuccess(v -> {
-                    ownAddresses(address)
-                            .forEach(own -> bound(bindUdp(own))
-                                    .onFailure(e -> LOG.debug(
-                                            "cannot open a separate UDP socket for {}: {}", own, e.getMessage())));
-                    LOG.info("serving DNS on {} over UDP and TCP (--dns-listen)", listen);
-                })
+                .onSuccess(v -> LOG.info("serving DNS on {} over UDP and TCP (--dns-listen)", listen))
                 .recover(e -> Future.failedFuture(new IOException(
                         "cannot listen for DNS at " + listen + ": " + e.getMessage() + "; " + remedy(listen.port()),
                         e)));
@@ -185,35 +175,10 @@ public final class DnsServer {
                         + ": CAP_NET_BIND_SERVICE (AmbientCapabilities= in a systemd unit)";
     }
 
-    /**
-     * Returns the addresses of this host if the listener is a wildcard. With only a wildcard socket, the kernel chooses
-     * the source address of a response, and a client ignores a response from another address than the one it queried. A
-     * separate socket per address avoids that, because the kernel prefers it.
-     */
-    private static List<InetSocketAddress> ownAddresses(InetSocketAddress all) {
-        if (!all.getAddress().isAnyLocalAddress()) {
-            return List.of();
-        }
-        boolean ipv6 = all.getAddress().getAddress().length > 4;
-        try {
-            return NetworkInterface.networkInterfaces()
-                    .flatMap(NetworkInterface::inetAddresses)
-                    .filter(address -> ipv6 || address.getAddress().length == 4)
-                    .limit(16)
-                    .map(address -> new InetSocketAddress(address, all.getPort()))
-                    .toList();
-        } catch (SocketException e) {
-            return List.of();
-        }
-    }
-
-    private Future<Channel> bound(ChannelFuture binds) {
+    private static Future<Channel> bound(ChannelFuture binds) {
         Promise<Channel> bound = Promise.promise();
         binds.addListener(done -> {
             if (done.isSuccess()) {
-                synchronized (listeners) {
-                    listeners.add(binds.channel());
-                }
                 bound.complete(binds.channel());
             } else {
                 bound.fail(done.cause());
@@ -232,7 +197,17 @@ public final class DnsServer {
                         ChannelOption.RECVBUF_ALLOCATOR,
                         new FixedRecvByteBufAllocator(
                                 DATAGRAM_BYTES * (Sockets.isEpoll() ? DATAGRAMS_READ_AT_ONCE : 1)))
-                .handler(new UdpHandler(service));
+                .handler(new ChannelInitializer<>() {
+                    @Override
+                    protected void initChannel(Channel socket) {
+                        if (host.isAnyLocalAddress()) {
+                            socket.pipeline()
+                                    .addLast(new WildcardSockets(
+                                            host, own -> bindUdp(new InetSocketAddress(own, address.getPort()))));
+                        }
+                        socket.pipeline().addLast(new UdpHandler(service));
+                    }
+                });
         if (Sockets.isEpoll()) {
             bootstrap.option(EpollChannelOption.MAX_DATAGRAM_PAYLOAD_SIZE, DATAGRAM_BYTES);
         }

@@ -63,7 +63,7 @@ final class DnsService {
             forward(fallback, query, null, limit, out, handler, startNanos);
             return;
         }
-        Future<@Nullable DnsAnswer> answer = resolve(query, limit == DnsResponse.MAX_TCP_BYTES);
+        Future<@Nullable DnsAnswer> answer = resolve(query, isStream(limit));
         if (answer.isComplete()) {
             resolved(query, answer.result(), limit, out, handler, startNanos);
         } else {
@@ -101,7 +101,7 @@ final class DnsService {
             return;
         }
         // Resolve the CNAME here, because stub resolvers do not follow it.
-        forwarder.forward(query.withName(host), response -> {
+        forwarder.forward(query.withName(host), isStream(limit), response -> {
             DnsAnswer complete = response == null ? local : local.withAddresses(response);
             respond(query, complete, limit, out, handler, startNanos);
         });
@@ -113,6 +113,11 @@ final class DnsService {
                 || (answer.answers().isEmpty()
                         && (answer.type().equals(DnsRecordType.A)
                                 || answer.type().equals(DnsRecordType.SRV)));
+    }
+
+    /** Whether the client uses TCP or HTTP, and so expects all records. */
+    private static boolean isStream(int limit) {
+        return limit == DnsResponse.MAX_TCP_BYTES;
     }
 
     private static boolean isValid(DnsQuery query) {
@@ -129,7 +134,7 @@ final class DnsService {
             ResponseHandler handler,
             long startNanos) {
         int start = out.writerIndex();
-        servers.forward(query, response -> {
+        servers.forward(query, isStream(limit), response -> {
             if (response == null || (own != null && response.getShort(response.readerIndex() + ANSWER_COUNT_AT) == 0)) {
                 respond(
                         query,

@@ -7,6 +7,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A query in flight to other name servers. It is sent over UDP, over TCP if the response is truncated, and then to the
- * next server.
+ * next server. A query that prefers TCP is sent over UDP only to a server that does not accept or keep the connection.
  */
 final class ForwardedQuery {
     private static final int HEADER_BYTES = 12;
@@ -42,12 +43,16 @@ final class ForwardedQuery {
     private final EventLoop loop;
     private final Route route;
     private final DnsQuery query;
+    private final boolean prefersTcp;
     private final int id;
     private final Consumer<InetSocketAddress> onTimeout;
     private final Forwarder.Outcome outcome;
     private int attempt;
     private @Nullable Channel channel;
     private @Nullable ScheduledFuture<?> timeout;
+    /** Whether the current attempt has used UDP. */
+    private boolean triedUdp;
+
     private boolean done;
 
     /**
@@ -63,12 +68,14 @@ final class ForwardedQuery {
             EventLoop loop,
             Route route,
             DnsQuery query,
+            boolean prefersTcp,
             int id,
             Consumer<InetSocketAddress> onTimeout,
             Forwarder.Outcome outcome) {
         this.loop = loop;
         this.route = route;
         this.query = query;
+        this.prefersTcp = prefersTcp;
         this.id = id;
         this.onTimeout = onTimeout;
         this.outcome = outcome;
@@ -85,11 +92,25 @@ final class ForwardedQuery {
         }
         InetSocketAddress server = route.servers().get(attempt % route.servers().size());
         attempt++;
-        connect(server, false);
+        triedUdp = false;
+        connect(server, prefersTcp);
+    }
+
+    /** Continues without waiting for the timeout, because the server has rejected a packet or connection. */
+    private void rejected(Channel failed, InetSocketAddress server) {
+        if (done || failed != channel || loop.isShuttingDown()) {
+            return;
+        }
+        if (triedUdp) {
+            tryNext();
+        } else {
+            connect(server, false);
+        }
     }
 
     private void connect(InetSocketAddress server, boolean tcp) {
         endAttempt();
+        triedUdp |= !tcp;
         int number = attempt;
         timeout = loop.schedule(
                 () -> {
@@ -111,18 +132,20 @@ final class ForwardedQuery {
             }
         });
         if (tcp) {
-            bootstrap.channel(Sockets.stream()).option(ChannelOption.CONNECT_TIMEOUT_MILLIS, route.timeoutMs());
+            // A firewall may drop TCP, and the attempt must not time out before UDP was tried.
+            int connectMs = triedUdp ? route.timeoutMs() : route.timeoutMs() / 2;
+            bootstrap.channel(Sockets.stream()).option(ChannelOption.CONNECT_TIMEOUT_MILLIS, connectMs);
         } else {
             bootstrap.channelFactory(() -> Sockets.datagram(server.getAddress()));
         }
-        channel = bootstrap
-                .connect(server)
-                .addListener(connected -> {
-                    if (!connected.isSuccess() && number == attempt) {
-                        tryNext();
-                    }
-                })
-                .channel();
+        ChannelFuture connecting = bootstrap.connect(server);
+        channel = connecting.channel();
+        connecting.addListener(connected -> {
+            if (!connected.isSuccess()) {
+                // Netty calls the listener on another thread if it cannot create the socket.
+                loop.execute(() -> rejected(connecting.channel(), server));
+            }
+        });
     }
 
     private ByteBuf message(ByteBufAllocator allocator, boolean tcp) {
@@ -204,12 +227,14 @@ final class ForwardedQuery {
             }
         }
 
-        /** The server rejected the packet or connection: try the next one without waiting for the timeout. */
+        @Override
+        public void channelInactive(ChannelHandlerContext context) {
+            rejected(context.channel(), server);
+        }
+
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-            if (context.channel() == channel) {
-                tryNext();
-            }
+            rejected(context.channel(), server);
         }
     }
 }

@@ -62,8 +62,8 @@ final class Forwarder {
     }
 
     /** The parts of a query that the response depends on. */
-    private record Key(String name, int type, int dnsClass, int flags, boolean edns, boolean dnssecOk) {
-        static Key of(DnsQuery query) {
+    private record Key(String name, int type, int dnsClass, int flags, boolean edns, boolean dnssecOk, boolean tcp) {
+        static Key of(DnsQuery query, boolean tcp) {
             DnsQuery.Edns edns = query.edns();
             return new Key(
                     query.name(),
@@ -71,7 +71,8 @@ final class Forwarder {
                     query.question()[query.question().length - 1],
                     query.flags() & ForwardedQuery.DNSSEC_FLAGS,
                     edns != null,
-                    edns != null && edns.dnssecOk());
+                    edns != null && edns.dnssecOk(),
+                    tcp);
         }
     }
 
@@ -93,22 +94,26 @@ final class Forwarder {
         return pending.get();
     }
 
-    /** Forwards a query. The response buffer is released after {@code outcome} returns. Thread-safe. */
-    void forward(DnsQuery query, Outcome outcome) {
+    /**
+     * Forwards a query. The response buffer is released after {@code outcome} returns. Thread-safe.
+     *
+     * @param tcp whether to try TCP first; over UDP, servers such as Consul omit records without marking the response
+     */
+    void forward(DnsQuery query, boolean tcp, Outcome outcome) {
         if (pending.incrementAndGet() > MAX_PENDING) {
             pending.decrementAndGet();
             metrics.forwardingRefused.increment();
             outcome.complete(null);
             return;
         }
-        loop.execute(() -> start(query, response -> {
+        loop.execute(() -> start(query, tcp, response -> {
             pending.decrementAndGet();
             outcome.complete(response);
         }));
     }
 
-    private void start(DnsQuery query, Outcome outcome) {
-        Key key = Key.of(query);
+    private void start(DnsQuery query, boolean tcp, Outcome outcome) {
+        Key key = Key.of(query, tcp);
         if (timedOut.contains(key) || probes.returned(query)) {
             outcome.complete(null);
             return;
@@ -116,7 +121,8 @@ final class Forwarder {
         SharedQuery shared = inFlight.computeIfAbsent(key, missing -> new SharedQuery(key, query));
         shared.outcomes.add(outcome);
         if (shared.outcomes.size() == 1) {
-            new ForwardedQuery(loop, route, query, random.nextInt(1 << 16), shared::attemptTimedOut, shared::complete)
+            new ForwardedQuery(
+                            loop, route, query, tcp, random.nextInt(1 << 16), shared::attemptTimedOut, shared::complete)
                     .tryNext();
         }
     }

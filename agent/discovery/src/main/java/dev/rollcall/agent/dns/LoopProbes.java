@@ -46,7 +46,8 @@ final class LoopProbes {
         }
         var unused = loop.schedule(() -> sent.remove(server), INTERVAL_SECONDS, TimeUnit.SECONDS);
         ForwardedQuery.Route once = new ForwardedQuery.Route(List.of(server), 1, timeoutMs);
-        new ForwardedQuery(loop, once, query.withName(name), random.nextInt(1 << 16), silent -> {}, response -> {})
+        new ForwardedQuery(
+                        loop, once, query.withName(name), false, random.nextInt(1 << 16), silent -> {}, response -> {})
                 .tryNext();
     }
 

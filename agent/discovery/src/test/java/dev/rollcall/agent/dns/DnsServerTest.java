@@ -31,7 +31,7 @@ class DnsServerTest {
             ByteBufUtil.decodeHexDump("123401000001000000000000" + "03777777076578616d706c6500" + "00010001");
 
     private final Metrics metrics = new Metrics();
-    private final DatagramSocket recursor = new DatagramSocket(0, InetAddress.getLoopbackAddress());
+    private final DatagramSocket recursor = new DatagramSocket(freePort(), InetAddress.getLoopbackAddress());
     private final DatagramSocket second = new DatagramSocket(0, InetAddress.getLoopbackAddress());
     private final int port = freePort();
     private final DnsServer server = new DnsServer(
@@ -124,6 +124,39 @@ class DnsServerTest {
             assertReceives(client, response);
             response[13] = 'W';
             assertReceives(client, response);
+        }
+    }
+
+    /** Consul puts three records into a datagram, and does not mark it as truncated. */
+    @Test
+    void forwardsTcpAsTcpAlsoWhileAnEqualDatagramWaits() throws Exception {
+        InetAddress host = InetAddress.getLoopbackAddress();
+        try (ServerSocket upstream = new ServerSocket(recursor.getLocalPort(), 1, host);
+                DatagramSocket other = new DatagramSocket()) {
+            upstream.setSoTimeout(TIMEOUT_MS);
+            other.send(new DatagramPacket(QUERY, QUERY.length, host, port));
+            recursor.receive(new DatagramPacket(new byte[512], 512));
+            try (Socket client = client();
+                    Socket forwarded = upstream.accept()) {
+                byte[] response = forwarded.getInputStream().readNBytes(QUERY.length + 2);
+                response[4] |= (byte) 0x80;
+                response[5] = 3;
+                forwarded.getOutputStream().write(response);
+                assertEquals(3, client.getInputStream().readNBytes(response.length)[5]);
+            }
+        }
+    }
+
+    @Test
+    void forwardsTcpAsUdpToAServerWithoutTcp() throws Exception {
+        try (Socket client = client()) {
+            DatagramPacket received = new DatagramPacket(new byte[512], 512);
+            recursor.receive(received);
+            byte[] response = Arrays.copyOf(received.getData(), received.getLength());
+            response[2] |= (byte) 0x80;
+            response[3] = 3;
+            respond(recursor, received, response);
+            assertEquals(3, client.getInputStream().readNBytes(response.length + 2)[5]);
         }
     }
 

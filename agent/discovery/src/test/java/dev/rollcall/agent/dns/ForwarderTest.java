@@ -55,7 +55,7 @@ class ForwarderTest {
         HostPort other = server((context, packet) -> {
             DnsQuery query = read(packet.content());
             names.add(query.name());
-            agent.join().forward(query, response -> {});
+            agent.join().forward(query, false, response -> {});
         });
         Forwarder forwarder = new Forwarder(loop.next(), "--dns-recursor", List.of(other), TIMEOUT_MS, metrics);
         agent.complete(forwarder);
@@ -81,13 +81,13 @@ class ForwarderTest {
                 server((context, packet) -> names.add(read(packet.content()).name()));
         Forwarder forwarder = new Forwarder(loop.next(), "--dns-recursor", List.of(silent), TIMEOUT_MS, metrics);
         CompletableFuture<Integer> pendingAfterRepeat = new CompletableFuture<>();
-        forwarder.forward(QUERY, response -> {
-            forwarder.forward(QUERY, again -> {});
+        forwarder.forward(QUERY, false, response -> {
+            forwarder.forward(QUERY, false, again -> {});
             loop.execute(() -> pendingAfterRepeat.complete(forwarder.pending()));
         });
         assertEquals(0, pendingAfterRepeat.get(LONG_TIMEOUT_MS, TimeUnit.MILLISECONDS));
         Await.until("the query is forwarded again", () -> {
-            forwarder.forward(QUERY, response -> {});
+            forwarder.forward(QUERY, false, response -> {});
             return names.stream().filter(QUERY.name()::equals).count() > 3;
         });
     }
@@ -114,7 +114,7 @@ class ForwarderTest {
         List<DatagramChannel> others = new CopyOnWriteArrayList<>();
         CompletableFuture<Void> ended = new CompletableFuture<>();
         new Forwarder(loop.next(), "--dns-recursor", List.of(server), LONG_TIMEOUT_MS, metrics)
-                .forward(QUERY, response -> {
+                .forward(QUERY, false, response -> {
                     for (int i = 0; i < 16; i++) {
                         others.add(socketWithDatagram());
                     }
@@ -142,7 +142,7 @@ class ForwarderTest {
 
     private static boolean isAnswered(Forwarder forwarder) throws Exception {
         CompletableFuture<Boolean> answered = new CompletableFuture<>();
-        forwarder.forward(QUERY, response -> answered.complete(response != null));
+        forwarder.forward(QUERY, false, response -> answered.complete(response != null));
         return answered.get(LONG_TIMEOUT_MS, TimeUnit.MILLISECONDS);
     }
 
