@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses the TLS flags and reads their files. Refuses settings that would have no effect, so that an agent never starts less
- * secure than configured.
+ * Parses the TLS flags and reads their files. As in etcd, the flags of a port without an https URL cause a warning. Other
+ * settings that would have no effect are refused, so that an encrypted port is never less secure than configured.
  */
 final class TlsFlags {
     private static final List<String> VERSIONS = List.of("TLS1.2", "TLS1.3");
@@ -129,11 +129,11 @@ final class TlsFlags {
                         .filter(url -> join.isEmpty() || !HostAddress.isLoopback(url.host())));
         AgentConfig.Tls tls = new AgentConfig.Tls(
                 clients,
-                flags.isOn(Flag.CLIENT_CERT_AUTH) || settings.has(Flag.CERTS_DIR),
+                (clients != null && flags.isOn(Flag.CLIENT_CERT_AUTH)) || settings.has(Flag.CERTS_DIR),
                 flags.members(clients != null, join),
                 role == ConfiguredRole.CLIENT
                         ? null
-                        : flags.peers(name, firstStart && role == ConfiguredRole.VOTER, cluster),
+                        : flags.peers(name, role, firstStart && role == ConfiguredRole.VOTER, cluster),
                 !flags.isOn(Flag.PEER_SKIP_CLIENT_SAN_VERIFICATION));
         if (tls.all().isEmpty()) {
             flags.requireUnset(Stream.of(Flag.CERTS_DIR), "has no effect: no URL begins with https://");
@@ -151,15 +151,29 @@ final class TlsFlags {
     }
 
     /** The URLs of a later start are those of the store, which the peer port checks. */
-    private @Nullable TlsCredentials peers(String name, boolean firstStart, AgentConfig.Cluster cluster)
-            throws ConfigException {
+    private @Nullable TlsCredentials peers(
+            String name, ConfiguredRole role, boolean firstStart, AgentConfig.Cluster cluster) throws ConfigException {
         List<HttpUrl> urls = new ArrayList<>(cluster.listenPeerUrls());
         if (firstStart) {
             urls.addAll(cluster.bootstrap().initialCluster().getOrDefault(name, List.of()));
             warnOfPlainText(PEER_PORT, urls.stream());
         }
         TlsSettings.KeyFiles client = keyFiles(Flag.PEER_CLIENT_CERT_FILE, Flag.PEER_CLIENT_KEY_FILE);
-        return port(PEER_PORT, client, urls, List.of(), !firstStart);
+        boolean anyTls = Stream.concat(
+                        urls.stream(),
+                        cluster.bootstrap().initialCluster().values().stream().flatMap(List::stream))
+                .anyMatch(HttpUrl::tls);
+        try {
+            return port(PEER_PORT, client, urls, List.of(), !firstStart || anyTls);
+        } catch (ConfigException e) {
+            if (firstStart || anyTls || role != ConfiguredRole.VOTER || settings.has(Flag.CERTS_DIR)) {
+                throw e;
+            }
+            // The flags of a first start must work again. The peer port refuses a stored https URL without a
+            // certificate.
+            warnings.add("the peer port has no certificate, and works only with http:// URLs: " + e.line());
+            return null;
+        }
     }
 
     /**
@@ -177,12 +191,18 @@ final class TlsFlags {
             List<UnixSocketUrl> sockets,
             boolean unknownUrls)
             throws ConfigException {
-        TlsSettings.KeyFiles own = keyFiles(port.cert(), port.key());
-        boolean auto = isOn(port.auto());
         Object https = Stream.concat(
                         urls.stream().filter(HttpUrl::tls), sockets.stream().filter(UnixSocketUrl::tls))
                 .findFirst()
                 .orElse(null);
+        if (https == null && !unknownUrls) {
+            warnIfSet(
+                    Stream.concat(Stream.of(port.cert(), port.key(), port.auto()), port.restrictions()),
+                    "has no effect: no URL of the " + port.name() + " begins with https://");
+            return null;
+        }
+        TlsSettings.KeyFiles own = keyFiles(port.cert(), port.key());
+        boolean auto = isOn(port.auto());
         if (own == null && !auto) {
             if (https != null) {
                 throw new ConfigException(
@@ -192,12 +212,6 @@ final class TlsFlags {
             requireUnset(
                     port.restrictions(),
                     "has no effect without --" + port.cert().flag());
-            return null;
-        }
-        if (https == null && !unknownUrls) {
-            requireUnset(
-                    Stream.of(port.cert(), port.auto()),
-                    "has no effect: no URL of the " + port.name() + " begins with https://");
             return null;
         }
         if (own == null) {
@@ -241,12 +255,20 @@ final class TlsFlags {
         if (join.isEmpty() && joinCa != null) {
             throw joinCa.wrong("has no effect without --join");
         }
-        TlsSettings.KeyFiles client = keyFiles(Flag.CLIENT_CERT_FILE, Flag.CLIENT_KEY_FILE);
         boolean joinsTls = join.stream().anyMatch(url -> url.startsWith("https://"));
+        TlsSettings.KeyFiles client = keyFiles(Flag.CLIENT_CERT_FILE, Flag.CLIENT_KEY_FILE);
         if (!joinsTls && !servesTls) {
-            requireUnset(
-                    Stream.of(Flag.CLIENT_CERT_FILE, Flag.JOIN_CA_FILE), "has no effect: no URL begins with https://");
+            String why = "has no effect: no URL begins with https://";
+            if (!join.isEmpty()) {
+                requireUnset(Stream.of(Flag.CLIENT_CERT_FILE, Flag.JOIN_CA_FILE), why);
+            }
+            warnIfSet(Stream.of(Flag.CLIENT_CERT_FILE), why);
             return null;
+        }
+        if (!servesTls && client == null) {
+            requireUnset(
+                    Stream.of(Flag.CERT_FILE),
+                    "is for a client port with https://: for --join, use --client-cert-file");
         }
         String ca = file(join.isEmpty() ? Flag.TRUSTED_CA_FILE : Flag.JOIN_CA_FILE);
         TlsSettings.KeyFiles certificate = client == null ? keyFiles(Flag.CERT_FILE, Flag.KEY_FILE) : client;
@@ -270,12 +292,25 @@ final class TlsFlags {
     }
 
     private void requireUnset(Stream<Flag> flags, String why) throws ConfigException {
+        List<String> origins = originsOfSet(flags);
+        if (!origins.isEmpty()) {
+            throw new ConfigException(origins.get(0) + " " + why);
+        }
+    }
+
+    private void warnIfSet(Stream<Flag> flags, String why) throws ConfigException {
+        originsOfSet(flags).forEach(origin -> warnings.add(origin + " " + why));
+    }
+
+    private List<String> originsOfSet(Stream<Flag> flags) throws ConfigException {
+        List<String> origins = new ArrayList<>();
         for (Flag flag : flags.toList()) {
             Settings.Setting given = settings.get(flag);
             if (given != null && (!flag.bool() || isOn(flag))) {
-                throw new ConfigException(given.origin() + " " + why);
+                origins.add(given.origin());
             }
         }
+        return origins;
     }
 
     private boolean isOn(Flag flag) throws ConfigException {

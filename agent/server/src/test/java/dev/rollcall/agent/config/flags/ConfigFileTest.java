@@ -150,8 +150,8 @@ class ConfigFileTest {
         assertRefused("name: {a: b}\n", "line 1, column 7: name needs a plain value");
         assertRefused("- name\n", "line 1, column 1: the file must be a mapping of keys to values");
         assertRefused(
-                "client-transport-security:\n  auto-tls: true\n",
-                "line 2, column 3: auto-tls has no effect: no URL of the client port begins with https://");
+                "client-transport-security:\n  client-cert-auth: true\n  auto-tls: true\nlisten-client-urls: https://a:1\n",
+                "line 2, column 3: client-cert-auth contradicts --auto-tls, which verifies nothing: use --cert-file instead");
     }
 
     private void assertRefused(String yaml, String message) {

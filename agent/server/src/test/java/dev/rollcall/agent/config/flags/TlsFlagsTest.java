@@ -158,6 +158,34 @@ class TlsFlagsTest {
     }
 
     @ParameterizedTest
+    @CsvSource({
+        "--cert-file DIR/s.crt --key-file DIR/s.key",
+        "--cert-file missing",
+        "--auto-tls",
+        "--trusted-ca-file DIR/ca.crt",
+        "--client-cert-auth",
+        "--client-cert-file DIR/s.crt --client-key-file DIR/s.key",
+        "--peer-cert-file DIR/s.crt --peer-key-file DIR/s.key",
+        "--peer-auto-tls",
+        "--peer-crl-file x"
+    })
+    void warnsOfFlagsForAPortWithoutHttps(String line) throws ConfigException {
+        AgentConfig config = load(line);
+        List<String> warnings = config.log().warnings();
+        String expected = line.split(" ", 2)[0] + " has no effect: no URL";
+        assertTrue(warnings.stream().anyMatch(warning -> warning.startsWith(expected)), warnings::toString);
+        assertEquals(List.of(), config.tls().all());
+        assertFalse(config.tls().userNames());
+    }
+
+    @Test
+    void memberWithHttpUsesItsCertificateForMembersWithHttps() throws ConfigException {
+        assertNotNull(load(PEER.replace("default=", "default=http://b:2,other="))
+                .tls()
+                .peers());
+    }
+
+    @ParameterizedTest
     @CsvSource(
             delimiter = '|',
             value = {
@@ -165,14 +193,9 @@ class TlsFlagsTest {
                 "--listen-client-urls unixs:///s|unixs:///s needs a certificate: add --cert-file and --key-file, or --auto-tls for tests",
                 "--listen-metrics-urls https://a:1|client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url [https://a:1]",
                 "--initial-cluster default=https://a:1|https://a:1 needs a certificate: add --peer-cert-file and --peer-key-file, or --peer-auto-tls for tests",
-                "--cert-file x|--cert-file and --key-file need each other",
-                "--cert-file DIR/s.crt --key-file DIR/s.key|--cert-file has no effect: no URL of the client port begins with https://",
+                "--join https://a:1 --cert-file DIR/s.crt --key-file DIR/s.key|--cert-file is for a client port with https://: for --join, use --client-cert-file",
+                "--listen-client-urls https://a:1 --cert-file x|--cert-file and --key-file need each other",
                 "--certs-dir DIR --listen-client-urls http://a:1|--certs-dir has no effect: no URL begins with https://",
-                "--auto-tls|--auto-tls has no effect: no URL of the client port begins with https://",
-                "--peer-cert-file DIR/s.crt --peer-key-file DIR/s.key|--peer-cert-file has no effect: no URL of the peer port begins with https://",
-                "--trusted-ca-file DIR/ca.crt|--trusted-ca-file has no effect without --cert-file",
-                "--client-cert-auth|--client-cert-auth has no effect without --cert-file",
-                "--peer-crl-file x|--peer-crl-file has no effect without --peer-cert-file",
                 "--listen-client-urls https://a:1 --auto-tls --client-cert-auth|--client-cert-auth contradicts --auto-tls, which verifies nothing: use --cert-file instead",
                 "CLIENT --client-crl-file DIR/x|--client-crl-file has no effect without --trusted-ca-file",
                 "CLIENT --trusted-ca-file DIR/ca.crt --client-cert-allowed-cn a --client-cert-allowed-hostname b|--client-cert-allowed-hostname contradicts --client-cert-allowed-cn: use one of them",
