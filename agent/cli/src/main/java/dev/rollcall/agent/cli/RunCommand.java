@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
         customSynopsis = "rollcall run --service NAME --service-port PORT [OPTIONS] -- COMMAND..",
         description = {
             "Registers a process while it runs.",
-            "On SIGTERM or SIGINT, drains the instance and then signals the process. Returns its exit code.",
+            "On SIGTERM, SIGINT or SIGQUIT, drains the process and then signals it. Returns its exit code.",
             "Uses the agent of this host. With --join, it starts an agent of its own, and takes the flags of one."
         },
         footer = {"", "Example: rollcall run --service web --service-port 8080 -- ./server --port 8080"})

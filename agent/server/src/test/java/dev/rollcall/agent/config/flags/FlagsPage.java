@@ -24,7 +24,7 @@ final class FlagsPage {
                 | a carriage return at the end of a value, as in an env file from Windows | it is removed |
 
                 Other flags of etcd are [ignored with a warning, or refused with a reason](compatibility.md#flags). A TLS
-                flag that would have no effect is an error, so that an agent never starts less secure than configured.
+                flag for a port without an https URL causes a warning, as in etcd. Any other one without effect is an error.
 
                 Exit codes: 2 for invalid flags, variables and configuration files, 1 for all other errors.
 
