@@ -92,7 +92,7 @@ final class InstanceKeys {
 
     /**
      * @param onListedAgain runs after each list but the first, so also after a restore of the store
-     * @param onFailure receives the errors of the first list, and the loss of the permission
+     * @param onFailure receives the errors of the first list
      */
     InstanceKeys(
             Registration.Shared shared,
@@ -241,7 +241,7 @@ final class InstanceKeys {
 
         @Override
         public void failed(Throwable cause) {
-            if (!loaded || RenewedLease.lacksPermission(cause)) {
+            if (!loaded) {
                 onFailure.accept(cause);
             }
         }

@@ -5,6 +5,7 @@ import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValueException;
 import io.vertx.core.Future;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,11 +21,18 @@ public final class RenewedLease {
     private final EventLoopExecutor loop;
     private final KeyValue store;
     private final Runnable onLost;
+    private final LongConsumer onDenied;
     private long id;
     private @Nullable LeaseKeeper keeper;
 
     /** @param onLost runs on the loop when the store reports that the lease no longer exists */
     public RenewedLease(EventLoopExecutor loop, KeyValue store, Runnable onLost) {
+        this(loop, store, onLost, denied -> {});
+    }
+
+    /** @param onDenied gets a lease whose renewal the store has denied; it is lost unless this detaches it */
+    RenewedLease(EventLoopExecutor loop, KeyValue store, Runnable onLost, LongConsumer onDenied) {
+        this.onDenied = onDenied;
         this.loop = loop;
         this.store = store;
         this.onLost = onLost;
@@ -58,8 +66,13 @@ public final class RenewedLease {
 
     /** A lease with one key whose permission was revoked is of no use to the other keys, so it counts as lost. */
     private Future<Long> renew(long lease) {
-        return store.renew(lease)
-                .recover(cause -> lacksPermission(cause) ? Future.succeededFuture(0L) : Future.failedFuture(cause));
+        return store.renew(lease).recover(cause -> {
+            if (!lacksPermission(cause)) {
+                return Future.failedFuture(cause);
+            }
+            onDenied.accept(lease);
+            return Future.succeededFuture(0L);
+        });
     }
 
     /** Whether the store knows the user and denies it a key. After a failed login, another lease would not help. */

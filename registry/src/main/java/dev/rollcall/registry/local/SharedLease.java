@@ -87,7 +87,7 @@ final class SharedLease {
         this.loop = pool.loop;
         this.ttlSeconds = ttlSeconds;
         this.revocableNanos = loop.nanoTime();
-        this.lease = new RenewedLease(loop, pool.store, this::lost);
+        this.lease = new RenewedLease(loop, pool.store, this::lost, this::denied);
         this.strays = new StrayKeys(loop, pool.store, () -> pool.handoverLease == 0 ? lease.id() : 0);
     }
 

@@ -2,6 +2,7 @@ package dev.rollcall.agent.process;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.registry.fixture.Await;
@@ -103,10 +104,11 @@ class SharedAgentIT {
                 "orders has expired",
                 () -> expect(200, Who.LOCAL, "GET /v1/services/orders/history").contains("expired"));
         assertFalse(expect(200, Who.LOCAL, "GET /v1/services/payments/history").contains("expired"), sidecar::log);
+        assertTrue(sidecar.log().contains("the others move to a new lease"), sidecar::log);
     }
 
     @Test
-    void othersLeaveTheLeaseOfARevokedServiceBeforeItsNextRenewal(@TempDir Path files) throws IOException {
+    void othersLeaveTheLeaseWhenAChangeOfARevokedServiceIsDenied(@TempDir Path files) throws IOException {
         Path services = Files.writeString(files.resolve("services.yaml"), """
                 services:
                   - { name: payments, port: 1, ttl: 1h, checks: [] }
@@ -120,6 +122,8 @@ class SharedAgentIT {
                 () -> !expect(200, Who.LOCAL, "GET /v1/agent").contains("waiting"));
         String shared = first("leaseId");
         callers.etcd(token("root"), voterPort, "auth/user/revoke", "{'name':'host','role':'service-orders'}");
+        Files.writeString(services, Files.readString(services).replace("port: 2", "port: 2, weight: 5"));
+        expect(200, Who.LOCAL, "POST /v1/agent/reload");
         Await.until(
                 "payments has another lease",
                 () -> !shared.equals(first("leaseId")) && first("state").equals("registered"));

@@ -272,7 +272,7 @@ final class RegistrationRoutes {
                 change(
                         service(id)
                                 .compose(service -> Permit.of(context)
-                                        .require(List.of(service.service()))
+                                        .requireAffected(List.of(service.service()))
                                         .map(service)),
                         change));
     }
