@@ -7,7 +7,7 @@
 # shellcheck shell=sh
 
 can_supervise() {
-    [ -r /proc/self/stat ] && command -v setsid >/dev/null && env --default-signal true 2>/dev/null
+    [ -r /proc/self/stat ] && command -v setsid >/dev/null && env --default-signal /bin/sh -c : 2>/dev/null
 }
 
 # A shell cannot trap a signal that was ignored at its start. So it starts again, with their numbers in rollcall_ignored.

@@ -100,6 +100,20 @@ class RunTransparencyIT {
     }
 
     @Test
+    void needsOnlyTheProgramsOfTheImage() throws Exception {
+        String programs = Files.readString(Path.of("../../deploy/image/root"))
+                .replaceFirst("(?s).*for program in ([^;]*);.*", "$1");
+        String script = "mkdir bin; ln -s $(type -P " + programs + ") bin; PATH=$PWD/bin \"$@\" cat <(echo x)";
+        assertEquals("0 x\n", outcome(script, run(RunningCommand.launcher())));
+    }
+
+    @Test
+    void localeThatIsNotInstalledReachesOnlyTheProgram() throws Exception {
+        String script = "LANG=xx_XX.UTF-8 \"$1\" run --service-meta=$'k=\\xc3\\xbc' \"${@:3}\" printenv LANG";
+        assertEquals("0 xx_XX.UTF-8\n", outcome(script, run(RunningCommand.launcher())));
+    }
+
+    @Test
     void javaAgentsAreLeftToTheProgram() throws Exception {
         String script = "JAVA_TOOL_OPTIONS=-javaagent:missing.jar \"$@\" printenv JAVA_TOOL_OPTIONS 2>/dev/null";
         assertEquals(outcome(script, List.of("env")), outcome(script, run(RunningCommand.launcher())));
