@@ -1,7 +1,7 @@
 package dev.rollcall.agent.access;
 
-import dev.rollcall.agent.call.RelayHeaders;
 import dev.rollcall.agent.net.HostAddress;
+import dev.rollcall.agent.net.RelayHeaders;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.net.SocketAddress;
 import java.util.function.Predicate;

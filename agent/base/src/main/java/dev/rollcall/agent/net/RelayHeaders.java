@@ -1,4 +1,4 @@
-package dev.rollcall.agent.call;
+package dev.rollcall.agent.net;
 
 import java.util.List;
 import java.util.function.Predicate;
