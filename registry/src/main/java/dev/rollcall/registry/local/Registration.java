@@ -317,7 +317,14 @@ final class Registration implements InstanceReconciler.Desired {
             return;
         }
         String address = String.valueOf(updated.address());
-        if ((!started || !address.equals(definition.address())) && isWildcard(address)) {
+        boolean newAddress = !started || !address.equals(definition.address());
+        if (newAddress && address.contains(":") && !NetUtil.isValidIpV6Address(address)) {
+            LOG.warn(
+                    "{}/{} gets no traffic: correct its invalid IPv6 address {}",
+                    updated.name(),
+                    updated.id(),
+                    address);
+        } else if (newAddress && isWildcard(address)) {
             LOG.warn(
                     "{}/{} is registered at the wildcard address {}, at which clients reach only their own host: set the address of"
                             + " the service's host",
