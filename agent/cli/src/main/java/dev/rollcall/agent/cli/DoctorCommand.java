@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
         description = {
             "Finds out what is wrong with the cluster, and says what to do. Exit code 1 if something needs action.",
             "One agent is enough: it knows the members. Run this command where the connections matter, for example on the"
-                    + " machine of a service that cannot register. Agents are only read."
+                    + " machine of a service that cannot register. It changes no service and no member."
         },
         footer = {"", "Example: rollcall doctor --endpoints n1:2379,n2:2379,n3:2379"})
 final class DoctorCommand extends RemoteCommand {

@@ -169,7 +169,7 @@ final class AgentProbe {
         return http.send(request(url, step).build(), HttpResponse.BodyHandlers.ofString());
     }
 
-    private static HttpRequest.Builder request(String url, String step) {
+    static HttpRequest.Builder request(String url, String step) {
         String[] words = step.split(" ", 3);
         return HttpRequest.newBuilder(URI.create(url + words[1]))
                 .timeout(Duration.ofSeconds(60))

@@ -23,6 +23,7 @@ final class FlagProbe {
             + " --peer-client-key-file=DIR/certs/server.key";
     private static final Map<String, String> CONTEXTS = new TreeMap<>(Map.of(
             "alone", "",
+            "backup", "--backup-dir=DIR/backups",
             "client", "--join=localhost:1",
             "discovery", "--discovery-endpoints=localhost:1 --discovery-token=t",
             "login", "--agent-user=u --agent-password-file=DIR/empty --read-user=u --read-password-file=DIR/empty",
@@ -37,7 +38,7 @@ final class FlagProbe {
     private static final List<String> VALUES = List.of(("true 7 700 70000 7s http://localhost:7 localhost:7 127.0.0.1:7"
                     + " default=http://localhost:2380 k=v k:v DIR/empty DIR/certs DIR/certs/ca.crt DIR/certs/server.crt"
                     + " DIR/certs/server.key DIR/certs/peer.crt DIR/certs/peer.key 204 revision existing json debug client voter"
-                    + " TLS1.3 TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 off false simple TLS1.2 300 10 exit")
+                    + " TLS1.3 TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 off false simple TLS1.2 300 10 exit none weight")
             .split(" ", -1));
 
     private final JarCommands build;
@@ -73,6 +74,10 @@ final class FlagProbe {
         if (kind.equals("variable")
                 && run("alone", "", Map.of(name, "7")).equals(run("alone", "", Map.of()))
                 && run("alone", "", Map.of(name, "x")).equals(run("alone", "", Map.of()))) {
+            return;
+        }
+        if (kind.equals("variable")
+                && run("alone", "", Map.of(name, "7")).output().contains(name + " is unknown")) {
             return;
         }
         for (String value : values.size() == 1 ? values : withTypicalValue(name, values)) {

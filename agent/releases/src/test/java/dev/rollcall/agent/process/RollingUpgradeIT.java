@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Follows {@code docs/upgrading.md} from each release to this build and back, under writers and a gateway. */
-@LongTest(seconds = 115, always = true)
+@LongTest(seconds = 170, always = true)
 class RollingUpgradeIT {
     private static final int WRITES = 50;
     private static final int REQUESTS = 10;
@@ -53,6 +53,7 @@ class RollingUpgradeIT {
         try (TestCluster cluster = new TestCluster(directory);
                 ServiceTraffic traffic = new ServiceTraffic(cluster)) {
             IntStream.range(0, cluster.size()).forEach(i -> cluster.agent(i).setJar(release.jar()));
+            cluster.agent(TestCluster.VOTERS).withArguments("--name=sidecar");
             cluster.start();
             awaitSameInstances(cluster);
             traffic.start(release, directory);
@@ -61,12 +62,19 @@ class RollingUpgradeIT {
             try (SingleAttemptWriters writers = new SingleAttemptWriters(urls, 1)) {
                 for (Step step : steps) {
                     AgentProcess agent = cluster.agent(step.agent());
+                    if (!step.jar().equals(AgentProcess.currentJar())) {
+                        StoredData.send(URI.create(cluster.url(step.agent())).getPort(), "POST /v1/agent/handover");
+                    }
                     assertEquals(0, agent.terminate(), agent::log);
                     agent.setJar(step.jar());
                     agent.start();
                     // Not needed for the result, but each attempt of the doctor starts a JVM.
                     cluster.awaitReady(step.agent());
-                    awaitDoctor(cluster.url(step.agent()));
+                    if (step.equals(new Step(TestCluster.VOTERS, AgentProcess.currentJar()))) {
+                        awaitDoctor("--endpoints " + cluster.url(0) + " --agent sidecar");
+                    } else {
+                        awaitDoctor("--endpoints " + cluster.url(step.agent()));
+                    }
                     awaitSameInstances(cluster);
                     writers.awaitAcknowledged(WRITES);
                     traffic.awaitRequests(REQUESTS);
@@ -103,13 +111,13 @@ class RollingUpgradeIT {
     }
 
     /** The step of the manual. */
-    private static void awaitDoctor(String url) {
+    private static void awaitDoctor(String options) {
         Awaitility.await()
                 .pollDelay(Duration.ZERO)
                 .atMost(Duration.ofMinutes(2))
                 .untilAsserted(() -> {
                     var doctor = AgentProcess.command(
-                            AgentProcess.currentJar(), "doctor", "--upgrading", "--endpoints", url);
+                            AgentProcess.currentJar(), ("doctor --upgrading " + options).split(" ", -1));
                     assertEquals(0, doctor.exitCode(), doctor.output());
                 });
     }

@@ -29,9 +29,7 @@ import dev.rollcall.storage.api.MemberListResponse;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,6 +48,10 @@ final class StoredData {
     static final String EXPECTED = "expected.json";
     static final String SNAPSHOT = "snapshot.db";
 
+    static final String SERVICES = "services.json";
+    static final String JOURNAL = "services.json.journal";
+    static final String USED_SERVICES = "sidecar/used-services";
+
     /** Leases with a shorter TTL belong to the agent itself, and may expire during a test. */
     static final long LONG_TTL_SECONDS = 3_600;
 
@@ -60,6 +62,20 @@ final class StoredData {
 
     static Path directory(Release release) {
         return Release.CHECKOUT.resolve("agent/releases/src/test/data").resolve(release.name());
+    }
+
+    /** A client agent that holds only the services in use, and saves their names. */
+    static AgentProcess sidecar(Path directory, int voterPort, int port) {
+        return new AgentProcess(
+                "sidecar",
+                directory,
+                List.of(
+                        "--name=consumer",
+                        "--join=127.0.0.1:" + voterPort,
+                        "--listen-client-urls=http://127.0.0.1:" + port,
+                        "--data-dir=" + directory.resolve("sidecar"),
+                        "--hold-used-only",
+                        "--node-meta=rack:r1"));
     }
 
     /** Lets an agent read its store while authentication is enabled. */
@@ -170,11 +186,13 @@ final class StoredData {
 
     /** Sends a PUT request that has to succeed, and returns the response. */
     static String put(AgentProcess agent, String path, String body) throws IOException, InterruptedException {
+        return send(agent.clientPort(), "PUT " + path + " " + body);
+    }
+
+    /** Sends a request of the form {@code METHOD PATH [BODY]} that has to succeed, and returns the response. */
+    static String send(int port, String request) throws IOException, InterruptedException {
         HttpResponse<String> response = HTTP.send(
-                HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + agent.clientPort() + path))
-                        .PUT(HttpRequest.BodyPublishers.ofString(body))
-                        .build(),
-                HttpResponse.BodyHandlers.ofString());
+                AgentProbe.request("http://127.0.0.1:" + port, request).build(), HttpResponse.BodyHandlers.ofString());
         assertEquals(200, response.statusCode(), response::body);
         return response.body();
     }

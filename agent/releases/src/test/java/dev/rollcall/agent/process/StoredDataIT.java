@@ -2,6 +2,7 @@ package dev.rollcall.agent.process;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.registry.fixture.Await;
@@ -45,7 +46,11 @@ class StoredDataIT {
                     assertEquals(expected.getJsonArray("cluster"), StoredData.cluster(store));
                     store.alarm(AlarmAction.DEACTIVATE);
                     store.put("written", "by this build", 0);
-                    if (!saved.isEmpty()) {
+                    if (expected.containsKey("merged")) {
+                        awaitPage(agent, "/v1/agent/services", expected.getValue("services"));
+                        expected.getJsonObject("localPages")
+                                .forEach(page -> awaitPage(agent, page.getKey(), page.getValue()));
+                    } else if (!saved.isEmpty()) {
                         awaitPage(agent, "/v1/agent/services", expected.getValue("services"));
                         // The agent writes the file from what it has read.
                         StoredData.put(agent, "/v1/agent/service/register", "{\"Name\":\"added\"}");
@@ -56,8 +61,32 @@ class StoredDataIT {
                     }
                     store.alarm(AlarmAction.ACTIVATE);
                 }
+                if (restarted && expected.containsKey("merged")) {
+                    assertLoadsUsedServices(agent, directory);
+                    // An orderly stop writes the journal into the file.
+                    agent.terminate();
+                    String merged = Files.readString(services)
+                            .replace("127.0.0.1:" + agent.clientPort(), "127.0.0.1:" + expected.getInteger("port"));
+                    assertContains(StoredData.SERVICES, expected.getValue("merged"), new JsonObject(merged));
+                }
                 agent.kill();
             }
+        }
+    }
+
+    private static void assertLoadsUsedServices(AgentProcess voter, Path directory) throws IOException {
+        int port = TestCluster.ports(1).get(0);
+        int used =
+                Files.readAllLines(directory.resolve(StoredData.USED_SERVICES)).size();
+        try (AgentProcess sidecar =
+                StoredData.withUser(StoredData.sidecar(directory, voter.clientPort(), port), directory)) {
+            sidecar.start();
+            Await.until(
+                    "the sidecar holds the saved services without a lookup",
+                    () -> new AgentMonitor(port)
+                            .get("/v1/agent")
+                            .body()
+                            .contains("\"holds\":\"used\",\"services\":" + used + ","));
         }
     }
 
@@ -91,9 +120,9 @@ class StoredDataIT {
         Path recorded = StoredData.directory(release);
         assertTrue(
                 Files.exists(recorded), "release " + release + " has no recorded data: see agent/releases/README.md");
-        Files.createDirectory(directory.resolve(StoredData.MEMBER));
         try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(recorded.resolve(StoredData.ARCHIVE)))) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                Files.createDirectories(directory.resolve(entry.getName()).getParent());
                 Files.copy(zip, directory.resolve(entry.getName()));
             }
         }
@@ -115,6 +144,10 @@ class StoredDataIT {
         assertTrue(agent.alive(), agent::log);
         StoreClient store = new StoreClient(agent.clientPort());
         if (expected.getBoolean("users")) {
+            if (expected.containsKey("token")) {
+                store.logIn("app", expected.getString("token"));
+                assertThrows(AssertionError.class, () -> store.logIn("app", expected.getString("revokedToken")));
+            }
             store.logIn("root", StoredData.PASSWORD);
         }
         return store;

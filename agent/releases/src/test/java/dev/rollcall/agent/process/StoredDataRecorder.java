@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.registry.dns.DerivedLabel;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.storage.api.AlarmRequest;
 import dev.rollcall.storage.api.AuthEnableRequest;
@@ -22,6 +23,9 @@ import dev.rollcall.storage.api.MemberAddRequest;
 import dev.rollcall.storage.api.MemberAddResponse;
 import dev.rollcall.storage.api.MemberRemoveRequest;
 import dev.rollcall.storage.api.PutRequest;
+import dev.rollcall.storage.api.TokenCreateRequest;
+import dev.rollcall.storage.api.TokenCreateResponse;
+import dev.rollcall.storage.api.TokenRevokeRequest;
 import dev.rollcall.storage.api.TxnRequest;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonObject;
@@ -45,11 +49,36 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Records the data for {@link StoredDataIT} of each release that has none. The release writes it, is killed, and reads it again
- * for the expectations. Runs only when it is named; {@code docs/upgrading.md} has the command.
+ * for the expectations. Runs only when it is named; the module's README has the command.
  */
 class StoredDataRecorder {
     private static final List<String> PAGES =
             List.of("/v1/services/web?all=true", "/v1/services/web/history", "/v1/kv/?recurse", "/v1/session/list");
+
+    private static final List<String> EXTERNAL_PAGES =
+            List.of("/v1/external", "/v1/services/db", "/v1/catalog/node/rds");
+
+    /** Shows the saved statuses, drains and tags of the services whose checks do not depend on the time. */
+    private static final List<String> LOCAL_PAGES =
+            List.of("/v1/agent/checks?filter=ServiceName!=orders%20and%20ServiceName!=my_app%20and%20ServiceName!=db");
+
+    /** Each sort of record that a release with a journal stores. */
+    private static final List<String> RECORDS = List.of(
+            "rollcall/instances/web/",
+            "rollcall/instances/web ",
+            "rollcall/endpoints/",
+            "rollcall/history/",
+            "rollcall/history-recorder",
+            "rollcall/instances-recorded",
+            "rollcall/external/",
+            "rollcall/nodes/",
+            "rollcall/agents/",
+            "rollcall/critical/",
+            "consul/kv/",
+            "consul/kv-info/",
+            "consul/kv-lock/",
+            "consul/kv-lock-delay/",
+            "consul/sessions/");
 
     @ParameterizedTest
     @MethodSource(Release.ALL)
@@ -59,6 +88,8 @@ class StoredDataRecorder {
         String help = AgentProcess.command(release.jar(), "agent", "--help").output();
         boolean users = help.contains("--agent-user");
         boolean consul = help.contains("--datacenter");
+        boolean journal = help.contains("--hold-used-only");
+        JsonObject expected = new JsonObject();
         try (AgentProcess voter = AgentProcess.singleVoter(StoredData.MEMBER, directory)) {
             voter.setJar(release.jar());
             if (users) {
@@ -76,8 +107,24 @@ class StoredDataRecorder {
                 if (consul) {
                     writeThroughConsulApi(voter);
                 }
+                if (journal) {
+                    useService(release, directory, voter, store);
+                    registerExternalServices(voter);
+                    fillJournal(voter);
+                    StoredData.send(voter.clientPort(), "POST /v1/services/web/confirm");
+                    RECORDS.forEach(prefix -> awaitKey(store, prefix));
+                }
                 if (users) {
                     enableAuthentication(store);
+                }
+                if (journal) {
+                    expected.put("token", createToken(store).getSecret());
+                    TokenCreateResponse revoked = createToken(store);
+                    store.call(
+                            EtcdMethod.TOKEN_REVOKE,
+                            TokenRevokeRequest.newBuilder()
+                                    .setId(revoked.getToken().getId()));
+                    expected.put("revokedToken", revoked.getSecret());
                 }
                 store.put("last", "in the log only", 0);
                 revision = store.revision();
@@ -93,8 +140,7 @@ class StoredDataRecorder {
 
             voter.start();
             monitor.awaitReady();
-            JsonObject expected = new JsonObject()
-                    .put("port", voter.clientPort())
+            expected.put("port", voter.clientPort())
                     .put("users", users)
                     .put("compacted", compacted)
                     .put("revision", revision)
@@ -113,8 +159,90 @@ class StoredDataRecorder {
                         .put("content", StoredData.content(store, compacted, revision, users));
                 files.put(StoredData.SNAPSHOT, store.snapshot());
             }
+            if (journal) {
+                assertTrue(files.getOrDefault(StoredData.MEMBER + "/" + StoredData.JOURNAL, new byte[0]).length > 0);
+                files.put(StoredData.USED_SERVICES, Files.readAllBytes(directory.resolve(StoredData.USED_SERVICES)));
+                expected.getJsonObject("pages").mergeIn(withoutIndexes(voter, EXTERNAL_PAGES));
+                expected.put("localPages", withoutIndexes(voter, LOCAL_PAGES));
+                voter.terminate();
+                JsonObject merged = new JsonObject(Files.readString(data.resolve(StoredData.SERVICES)));
+                merged.remove("id");
+                merged.remove("instances"); // has TTLs that expire before a test
+                expected.put("merged", merged);
+            }
             write(target, files, expected);
         }
+    }
+
+    /** A client agent uses a service, and has a failing one of its own. */
+    private static void useService(Release release, Path directory, AgentProcess voter, StoreClient store)
+            throws Exception {
+        int port = TestCluster.ports(1).get(0);
+        try (AgentProcess sidecar = StoredData.sidecar(directory, voter.clientPort(), port)) {
+            sidecar.setJar(release.jar());
+            sidecar.start();
+            Await.until(
+                    "the sidecar lists web",
+                    () -> new AgentMonitor(port).get("/v1/services/web").statusCode() == 200);
+            StoredData.send(port, """
+                    PUT /v1/agent/service/register {"Name":"failing","Check":{"TTL":"1h","DeregisterCriticalServiceAfter":"2h"}}""");
+            Await.until(
+                    "the name is saved",
+                    () -> Files.readString(directory.resolve(StoredData.USED_SERVICES))
+                            .contains("web"));
+            StoredData.send(port, "PUT /v1/agent/check/fail/service:failing");
+            awaitKey(store, "rollcall/critical/");
+            awaitKey(store, "rollcall/agents/-/consumer/");
+        }
+    }
+
+    private static void registerExternalServices(AgentProcess voter) throws Exception {
+        put(voter, "/v1/catalog/register", """
+                {"Node":"rds","Address":"127.0.0.2","NodeMeta":{"k":"v"},"Service":{"Service":"db","Port":5432,"Tags":["main"]},
+                 "Checks":[{"CheckID":"host","Status":"passing"},{"CheckID":"db","ServiceID":"db","Status":"warning"}]}""");
+        StoredData.send(voter.clientPort(), """
+                POST /v1/external {"service":"db","id":"db-2","address":"127.0.0.3","port":5432,"zone":"eu-2"}""");
+        StoredData.send(voter.clientPort(), "POST /v1/services/db/instances/db-2/override {\"weight\":7}");
+    }
+
+    /** With more than 8 services, changes go to the journal. The TTLs are the longest ones, because they keep running. */
+    private static void fillJournal(AgentProcess voter) throws Exception {
+        put(voter, "/v1/agent/check/register", "{\"Name\":\"disk\",\"TTL\":\"87600h\",\"Status\":\"passing\"}");
+        for (String name : List.of("removed", "drained", "a", "b", "c", "d", "e", "f")) {
+            put(voter, "/v1/agent/service/register", "{\"Name\":\"" + name + "\",\"Address\":\"127.0.0.1\"}");
+        }
+        StoredData.send(voter.clientPort(), "POST /v1/agent/drain {\"service\":\"drained\"}");
+        put(voter, "/v1/agent/service/register", """
+                {"Name":"reported","Address":"127.0.0.1","Port":1,"Check":{"TTL":"87600h"}}""");
+        put(voter, "/v1/agent/check/warn/service:reported?note=slow", "");
+        put(voter, "/v1/agent/service/deregister/removed", "");
+        String id = DerivedLabel.ofInstance("reported", StoredData.MEMBER);
+        StoredData.send(
+                voter.clientPort(),
+                "POST /v1/services/reported/instances/" + id + "/override {\"weight\":7,\"tags\":[\"t\"]}");
+    }
+
+    /** A space stands for the end of the key. */
+    private static void awaitKey(StoreClient store, String prefix) {
+        Await.until(
+                "a key begins with " + prefix,
+                () -> store.all(0).getKvsList().stream()
+                        .anyMatch(pair -> (pair.getKey().toStringUtf8() + " ").startsWith(prefix)));
+    }
+
+    private static TokenCreateResponse createToken(StoreClient store) {
+        return store.call(
+                EtcdMethod.TOKEN_CREATE, TokenCreateRequest.newBuilder().setUser("app"), TokenCreateResponse.parser());
+    }
+
+    /** The indexes of these responses change with each start. */
+    private static JsonObject withoutIndexes(AgentProcess voter, List<String> paths) throws Exception {
+        JsonObject pages = new JsonObject();
+        for (String path : paths) {
+            String body = StoredData.send(voter.clientPort(), "GET " + path);
+            pages.put(path, Json.decodeValue(body.replaceAll(",\"(index|CreateIndex|ModifyIndex)\":\\d+", "")));
+        }
+        return pages;
     }
 
     /** Returns the compacted revision. */

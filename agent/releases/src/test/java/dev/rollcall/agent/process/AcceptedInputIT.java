@@ -1,0 +1,109 @@
+package dev.rollcall.agent.process;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.agent.process.InputProbe.Outcome;
+import dev.rollcall.registry.fixture.Await;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Sends the same requests and command lines to each release and to this build. What succeeds there has to succeed here. */
+class AcceptedInputIT {
+    private static final Path DATA = Release.CHECKOUT.resolve("agent/releases/src/test/resources/accepted");
+
+    @Test
+    void acceptsWhatAReleaseAccepts(@TempDir Path directory) throws Exception {
+        List<String> steps = steps();
+        Map<String, Release> accepted = new LinkedHashMap<>();
+        for (Release release : Release.all()) {
+            outcomes(release.jar(), directory.resolve(release.name()), steps).forEach((step, outcome) -> {
+                if (outcome.succeeded()) {
+                    accepted.put(step, release);
+                }
+            });
+        }
+        Map<String, Outcome> current = outcomes(AgentProcess.currentJar(), directory.resolve("current"), steps);
+        List<String> exceptions = exceptions();
+        List<String> problems = new ArrayList<>();
+        for (String step : steps) {
+            Outcome outcome = Objects.requireNonNull(current.get(step));
+            String detail =
+                    step + "\n    " + "%.160s".formatted(outcome.output().strip());
+            if (!accepted.containsKey(step)) {
+                problems.add("no release accepts this step, so it tests nothing: " + detail);
+            } else if (!outcome.succeeded() && !exceptions.remove(step)) {
+                problems.add(accepted.get(step) + " accepts, and this build refuses: " + detail);
+            }
+        }
+        exceptions.forEach(step -> problems.add("this exception is not needed: " + step));
+        assertTrue(problems.isEmpty(), () -> String.join("\n", problems));
+    }
+
+    @Test
+    void warnsOnceOfWhatItIgnores(@TempDir Path directory) throws Exception {
+        String register = "PUT /v1/agent/service/register?ns=prod {\"Name\":\"shop\",\"Version\":\"secret\"}";
+        try (InputProbe agent = new InputProbe(AgentProcess.currentJar(), directory)) {
+            agent.takeAll(List.of(register, register, "GET /v1/catalog/services?stale&consistent"));
+            String doctor = agent.take("RUN doctor --endpoints $SELF").output();
+            assertTrue(doctor.lines().anyMatch(line -> line.matches("requests +warning .*")), doctor);
+            for (String warning :
+                    List.of("service shop: unknown field \"Version\"", "?ns is not", "?stale contradicts")) {
+                assertTrue(doctor.contains(warning), doctor);
+                Await.until("the log has " + warning, () -> agent.log().contains(warning));
+            }
+            assertEquals(
+                    1,
+                    agent.log()
+                            .lines()
+                            .filter(line -> line.contains("unknown field"))
+                            .count(),
+                    agent::log);
+            assertFalse((doctor + agent.log()).contains("secret"));
+        }
+    }
+
+    private static Map<String, Outcome> outcomes(Path jar, Path directory, List<String> steps) throws Exception {
+        try (InputProbe probe = new InputProbe(jar, Files.createDirectory(directory))) {
+            return probe.takeAll(steps);
+        }
+    }
+
+    private static List<String> steps() throws IOException {
+        List<String> steps = new ArrayList<>();
+        String pattern = "";
+        for (String line : Files.readAllLines(DATA.resolve("steps.txt"))) {
+            if (line.startsWith(" ")) {
+                steps.add(pattern.replace("...", line.strip()));
+            } else if (line.contains("...")) {
+                pattern = line;
+            } else if (!line.isEmpty() && !line.startsWith("#")) {
+                steps.add(line);
+            }
+        }
+        assertEquals(steps.stream().distinct().toList(), steps, "a step is repeated");
+        return steps;
+    }
+
+    private static List<String> exceptions() throws IOException {
+        List<String> steps = new ArrayList<>();
+        for (String group : Files.readString(DATA.resolve("exceptions.txt")).split("\\n\\s*\\n", -1)) {
+            List<String> listed =
+                    group.lines().filter(line -> !line.startsWith("#")).toList();
+            assertTrue(
+                    listed.isEmpty() || group.startsWith("# Hole: ") || group.startsWith("# Wrong result: "),
+                    "an exception needs its reason: " + group);
+            steps.addAll(listed);
+        }
+        return steps;
+    }
+}
