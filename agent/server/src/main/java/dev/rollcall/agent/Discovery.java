@@ -28,6 +28,8 @@ import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.agent.runtime.RuntimeFiles;
 import dev.rollcall.agent.xds.XdsService;
+import dev.rollcall.net.heap.HeapPool;
+import dev.rollcall.net.heap.HeapPool.Part;
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.agents.Nodes;
@@ -150,6 +152,10 @@ final class Discovery {
                 heap.catalogBytes() / Catalog.INSTANCE_BYTES,
                 new VoterClient(
                         vertx, role::upstream, config.tls().members(), heap.forwardedQueries(), users::lookupToken));
+        HeapPool pool = HeapPool.ofThisProcess();
+        pool.add(Part.TABLE, registry.table()::heapBytes);
+        pool.add(Part.REGISTRATIONS, registry.services()::heapBytes);
+        pool.add(Part.CATALOG, () -> catalog.status().bytes());
         this.history = new History(vertx, store, agentId, mayHoldStore, registry.table());
         MemberList members = new MemberList(own, probes);
         LocalNode node = registry.services().node();
@@ -325,6 +331,7 @@ final class Discovery {
                     gate,
                     XdsService.Limits.of(HeapShares.ofThisProcess().xdsBytes()));
             xds = running;
+            HeapPool.ofThisProcess().add(Part.XDS, running::bytes);
         }
         return running;
     }

@@ -7,6 +7,8 @@ import dev.rollcall.agent.config.ConfiguredRole;
 import dev.rollcall.agent.http.discovery.AgentListRoutes;
 import dev.rollcall.agent.http.discovery.InstanceRoutes;
 import dev.rollcall.agent.metrics.Metrics;
+import dev.rollcall.net.heap.HeapPool;
+import dev.rollcall.net.heap.HeapPool.Part;
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.agents.AgentList;
@@ -78,6 +80,9 @@ final class RemoteOperations {
         this.external = new ExternalServices(loop, reader, table);
         ExternalChecker checker = new ExternalChecker(registry.services(), external);
         VanishedAgents agents = new VanishedAgents(loop, stores.own(), maxBytes);
+        HeapPool pool = HeapPool.ofThisProcess();
+        pool.add(Part.EXTERNAL_SERVICES, checker::heapBytes);
+        pool.add(Part.AGENTS, agents::heapBytes);
         history.preferMembers(role::holdsStore, this::membersAreAgents);
         // A full store can cost external instances their records, which only an elected agent writes again.
         history.electAlsoIf(external::exist);

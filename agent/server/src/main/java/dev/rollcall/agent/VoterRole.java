@@ -21,6 +21,8 @@ import dev.rollcall.agent.member.metrics.EtcdMetrics;
 import dev.rollcall.agent.member.metrics.EventMetrics;
 import dev.rollcall.agent.member.metrics.RequestDurations;
 import dev.rollcall.agent.metrics.Metrics;
+import dev.rollcall.net.heap.HeapPool;
+import dev.rollcall.net.heap.HeapPool.Part;
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
@@ -101,6 +103,13 @@ final class VoterRole implements AgentRole {
         limits.member(member);
         limits.snapshots(member.snapshotCounts());
         limits.backend(backend);
+        HeapPool pool = HeapPool.ofThisProcess();
+        pool.add(Part.INDEX, StoreViews.of(member.state())::indexBytes);
+        pool.add(Part.STREAMS, open::reservedBytes);
+        metrics.gauge(
+                "rollcall_heap_pool_free_bytes",
+                "Memory that the lasting data of this member may still take.",
+                pool::freeBytes);
     }
 
     private static void requireHeapFor(int maxRequestBytes) {
@@ -231,6 +240,7 @@ final class VoterRole implements AgentRole {
         compactor.stop(vertx);
         backend.close();
         member.stop();
+        HeapPool.ofThisProcess().remove(Part.INDEX);
     }
 
     @Override

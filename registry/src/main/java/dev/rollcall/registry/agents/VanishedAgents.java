@@ -55,7 +55,7 @@ public final class VanishedAgents {
     private final NavigableMap<String, Run> runs = new TreeMap<>();
 
     private @Nullable KeyMirror<Change> mirror;
-    private KeyBudget budget;
+    private volatile KeyBudget budget;
     private long timer = -1;
     private boolean due;
     private boolean listing;
@@ -272,5 +272,10 @@ public final class VanishedAgents {
                 List.of(new Compare(key, revision), new Compare(key + AgentRecord.ALIVE, 0)),
                 List.of(write),
                 List.of());
+    }
+
+    /** Returns the estimated memory of the agents that are followed. Any thread. */
+    public long heapBytes() {
+        return budget.bytes();
     }
 }

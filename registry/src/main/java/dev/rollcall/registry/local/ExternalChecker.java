@@ -113,6 +113,12 @@ public final class ExternalChecker {
         loop.run(this::close);
     }
 
+    /** Returns the estimated memory of the definitions that are checked. */
+    public long heapBytes() {
+        Term current = term;
+        return current == null ? 0 : current.budget.bytes();
+    }
+
     /** Returns the number of definitions that are not checked, because they are invalid or exceed a limit. */
     public int leftOut() {
         Term current = term;

@@ -407,6 +407,11 @@ public final class LocalServices {
         return shared;
     }
 
+    /** Returns the estimated memory of the services that have registered themselves. */
+    public long heapBytes() {
+        return registrations.heapBytes();
+    }
+
     /** Returns the registrations, which are confined to the loop of {@link #shared}. */
     Registrations registrations() {
         return registrations;

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +43,7 @@ final class Registrations {
     private @Nullable String agentMaintenance;
     private NodeHealth node = NodeHealth.NONE;
     /** Of all registrations, including those that are leaving. */
-    private long usedBytes;
+    private final AtomicLong usedBytes = new AtomicLong();
 
     private int usedChecks;
     private boolean started;
@@ -79,7 +80,7 @@ final class Registrations {
         onChange.run();
         registration.setNode(node);
         all.add(registration);
-        usedBytes += registration.heapBytes();
+        usedBytes.addAndGet(registration.heapBytes());
         usedChecks += registration.declared().checks().size();
         index(registration);
     }
@@ -338,7 +339,7 @@ final class Registrations {
                 changed.add(name);
                 usedChecks += definition.checks().size()
                         - registration.declared().checks().size();
-                usedBytes -= registration.heapBytes();
+                usedBytes.addAndGet(-registration.heapBytes());
                 registration.configure(definition);
                 index(registration);
             }
@@ -380,12 +381,12 @@ final class Registrations {
             return false;
         }
         requireBytes(definition.heapBytes() - registration.heapBytes());
-        usedBytes -= registration.heapBytes();
+        usedBytes.addAndGet(-registration.heapBytes());
         usedChecks +=
                 definition.checks().size() - registration.declared().checks().size();
         registration.setRegistrationUser(user);
         registration.change(definition);
-        usedBytes += registration.heapBytes();
+        usedBytes.addAndGet(registration.heapBytes());
         index(registration);
         return true;
     }
@@ -410,7 +411,7 @@ final class Registrations {
         usedChecks -= registration.declared().checks().size();
         return departure.onComplete(ignored -> {
             leaving.remove(key, departure);
-            usedBytes -= registration.heapBytes();
+            usedBytes.addAndGet(-registration.heapBytes());
         });
     }
 
@@ -447,8 +448,8 @@ final class Registrations {
     }
 
     private void requireBytes(long added) {
-        if (added > 0 && usedBytes + added > Footprint.maxRegistrationBytes()) {
-            throw Footprint.tooManyRegistrations(usedBytes);
+        if (added > 0 && usedBytes.get() + added > Footprint.maxRegistrationBytes()) {
+            throw Footprint.tooManyRegistrations(usedBytes.get());
         }
     }
 
@@ -461,5 +462,10 @@ final class Registrations {
             throw new InvalidServiceException("this agent already has " + usedChecks
                     + " health checks: remove some, or register the service with another agent");
         }
+    }
+
+    /** Any thread. */
+    long heapBytes() {
+        return usedBytes.get();
     }
 }

@@ -20,7 +20,7 @@ public final class KeyBudget {
     private final Map<String, NavigableMap<String, Long>> sizesByOwner = new HashMap<>();
     private final BudgetShares byteShares = new BudgetShares();
     private final BudgetShares keyShares = new BudgetShares();
-    private long bytes;
+    private volatile long bytes;
     private int keys;
 
     /** The bytes in use after the last eviction; negative if there was none. */
@@ -74,7 +74,7 @@ public final class KeyBudget {
     }
 
     private void count(String owner, long addedBytes, int addedKeys) {
-        bytes += addedBytes;
+        bytes = Math.addExact(bytes, addedBytes);
         keys += addedKeys;
         byteShares.add(owner, addedBytes);
         keyShares.add(owner, addedKeys);

@@ -51,6 +51,7 @@ public final class DiskSpace {
     private boolean ballastComplete;
     private volatile boolean shortOfSpace;
     private volatile long spareBytes;
+    private volatile long maxPendingBytes = Long.MAX_VALUE;
 
     private DiskSpace(Path directory) {
         this.directory = directory;
@@ -225,7 +226,12 @@ public final class DiskSpace {
      * disk.
      */
     public long pendingBytes(long bytes) {
-        return Math.min(bytes, directory.toFile().getTotalSpace() / PENDING_PART);
+        return Math.min(Math.min(bytes, maxPendingBytes), directory.toFile().getTotalSpace() / PENDING_PART);
+    }
+
+    /** Limits {@link #pendingBytes}, which wait in the heap. Applies to files that are opened afterwards. */
+    public void limitPending(long bytes) {
+        maxPendingBytes = bytes;
     }
 
     /** Length at which a WAL restarts: {@code frames}, or less on a small disk. */

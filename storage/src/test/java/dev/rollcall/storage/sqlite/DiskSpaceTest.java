@@ -31,6 +31,13 @@ class DiskSpaceTest {
     }
 
     @Test
+    void smallHeapLimitsWhatWaitsForTheStateFile() throws Exception {
+        DiskSpace space = DiskSpace.of(path);
+        space.limitPending(4_096);
+        assertEquals(4_096, space.pendingBytes(StateQueue.BYTES_MAX));
+    }
+
+    @Test
     void deletesAndRestoresBallast() throws Exception {
         DiskSpace space = DiskSpace.of(path);
         assertFalse(space.isShort());

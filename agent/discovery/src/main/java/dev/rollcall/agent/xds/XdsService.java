@@ -8,6 +8,7 @@ import dev.rollcall.agent.grpc.ServerCall;
 import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.agent.xds.Requests.RefusedException;
 import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.net.heap.HeapPool;
 import dev.rollcall.registry.table.Lookup;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.vertx.core.Context;
@@ -131,11 +132,13 @@ public final class XdsService implements CallHandler {
 
     /** @throws RefusedException if the subscriptions would exceed their memory */
     void reserve(long more) {
-        if (more != 0 && bytes.addAndGet(more) > limits.maxBytes() && more > 0) {
+        long total = bytes.addAndGet(more);
+        if (more > 0 && (total > limits.maxBytes() || !HeapPool.ofThisProcess().admitsSubscriptions(total))) {
             bytes.addAndGet(-more);
             throw new RefusedException(
                     GrpcStatus.RESOURCE_EXHAUSTED,
-                    "the xDS clients of this agent follow more services than fit into " + limits.maxBytes()
+                    "the xDS clients of this agent follow more services than fit into "
+                            + (total > limits.maxBytes() ? limits.maxBytes() : total - more)
                             + " bytes: name those that they need, or give the agent more memory");
         }
     }

@@ -45,10 +45,15 @@ final class MisbehavingClients implements AutoCloseable, ResponseListener {
 
     /** Opens a call with additional headers, and sends these bytes. Fails if the call ends before they are sent. */
     Future<?> write(EtcdMethod method, Map<String, String> moreHeaders, byte[] bytes, boolean last) {
+        return write(method.path(), moreHeaders, bytes, last);
+    }
+
+    /** As above, for a method of any service. */
+    Future<?> write(String path, Map<String, String> moreHeaders, byte[] bytes, boolean last) {
         if (calls++ % streamsEach == 0) {
             connection = client.connectWithFixedWindow(endpoint, windowBytes);
         }
-        Http2Headers headers = GrpcChannel.headers(endpoint.authority(), method.path());
+        Http2Headers headers = GrpcChannel.headers(endpoint.authority(), path);
         moreHeaders.forEach(headers::add);
         CompletableFuture<Boolean> written = connection.thenCompose(channel -> CompletableFuture.completedFuture(
                         headers)

@@ -3,8 +3,8 @@ package dev.rollcall.net.heap;
 /**
  * Maximum heap use of each part of the agent. Large heaps use fixed sizes; small heaps are divided proportionally.
  *
- * <p>The sum exceeds what can be in use at the same time: the bytes of a pending command are also those of its uncommitted
- * entry, and large responses count twice. A test fills all parts at once next to a nearly full index.
+ * <p>What a member holds for long fits its heap: {@link #poolBytes} and {@link #unpooledBytes}. The other shares are for
+ * requests in flight, and overlap: the bytes of a pending command are also those of its uncommitted entry.
  *
  * @param heapBytes maximum size of the heap
  * @param acceptedRequestBytes size of a request that the shares must allow, whatever the heap; 0 for none
@@ -19,6 +19,10 @@ public record HeapShares(long heapBytes, long acceptedRequestBytes) {
     /** An idle agent with its registrations, and one message of the largest size that is being decoded. */
     private static final long BASE_BYTES = 15 * MIB;
 
+    /** An idle member, measured. */
+    private static final long IDLE_BYTES = 10 * MIB;
+
+    private static final long SMALL_HEAP_BYTES = 128 * MIB;
     private static final long MAX_COUNT = 100_000;
 
     /** Size of a response without its value. */
@@ -44,6 +48,32 @@ public record HeapShares(long heapBytes, long acceptedRequestBytes) {
         return readResponseBytes() / 2 - RESPONSE_OVERHEAD_BYTES;
     }
 
+    /** The sum of the parts of the {@link HeapPool}. A quarter of what they could have is left to requests in flight. */
+    public long poolBytes() {
+        return Math.max(indexBytes() + tableBytes(true) + poolReserveBytes(), (heapBytes - unpooledBytes()) / 4 * 3);
+    }
+
+    /** The end of the pool, which only discovery may use. */
+    public long poolReserveBytes() {
+        return heapBytes / 16;
+    }
+
+    /** What watches and xDS may each take even from a full pool. */
+    public long minSubscriptionBytes() {
+        return heapBytes / 32;
+    }
+
+    /** What a member holds for long outside the pool. The list of nodes takes half of the share of agents. */
+    long unpooledBytes() {
+        long caches = valueCacheBytes() + eventCacheBytes() + logCacheBytes() + sharedListBytes() + sharedEventBytes();
+        return IDLE_BYTES + caches + historyBytes() + agentListBytes() / 2;
+    }
+
+    /** A small heap needs its space for data. */
+    private long cacheBytes(long maxBytes, int part) {
+        return Math.min(maxBytes, heapBytes / (heapBytes < SMALL_HEAP_BYTES ? 2 * part : part));
+    }
+
     /** Pending commands. */
     public long commandBytes() {
         return Math.max(Math.min(256 * MIB, heapBytes / 16), acceptedRequestBytes / 3 * 4 + RESPONSE_OVERHEAD_BYTES);
@@ -52,6 +82,11 @@ public record HeapShares(long heapBytes, long acceptedRequestBytes) {
     /** Uncommitted entries in a leader's log. */
     public long uncommittedBytes() {
         return Math.max(Math.min(64 * MIB, heapBytes / 32), acceptedRequestBytes + RESPONSE_OVERHEAD_BYTES);
+    }
+
+    /** Changes that wait for the state file. */
+    public long unflushedBytes() {
+        return heapBytes / 8;
     }
 
     /** Large read responses under construction. Each counts twice, for the objects and their encoding. */
@@ -71,17 +106,17 @@ public record HeapShares(long heapBytes, long acceptedRequestBytes) {
 
     /** Recent log entries cached for followers. */
     public long logCacheBytes() {
-        return Math.min(4 * MIB, heapBytes / 32);
+        return cacheBytes(4 * MIB, 32);
     }
 
     /** Cached values. */
     public long valueCacheBytes() {
-        return Math.min(64 * MIB, heapBytes / 16);
+        return cacheBytes(64 * MIB, 16);
     }
 
     /** Recent events cached for watchers. */
     public long eventCacheBytes() {
-        return Math.min(4 * MIB, heapBytes / 32);
+        return cacheBytes(4 * MIB, 32);
     }
 
     /** Watches and pending lease renewals on the streams of all clients. */

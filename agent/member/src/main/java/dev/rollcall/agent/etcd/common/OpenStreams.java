@@ -1,5 +1,6 @@
 package dev.rollcall.agent.etcd.common;
 
+import dev.rollcall.net.heap.HeapPool;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -29,6 +30,11 @@ public final class OpenStreams {
         }
         reservedBytes.add(bytes);
         return true;
+    }
+
+    /** As {@link #reserve}, for a watcher. Unlike a renewal, it holds its memory for long. */
+    public boolean reserveLasting(long bytes) {
+        return HeapPool.ofThisProcess().admitsSubscriptions(reservedBytes.sum() + bytes) && reserve(bytes);
     }
 
     public void release(long bytes) {

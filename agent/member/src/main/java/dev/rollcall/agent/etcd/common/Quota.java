@@ -4,9 +4,11 @@ import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.member.api.MemberInfo;
 import dev.rollcall.agent.member.api.Proposer;
 import dev.rollcall.agent.store.TokenFormats;
+import dev.rollcall.net.heap.HeapPool;
 import dev.rollcall.storage.api.AlarmRequest;
 import dev.rollcall.storage.api.AlarmType;
 import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
@@ -116,11 +118,13 @@ public final class Quota {
         Optional<Size> held = shares.heldBy(user).or(() -> shares.heldBy(principal.user()));
         if (held.isEmpty() && !user.equals(TokenFormats.VOTER_USER)) {
             checkSize(costBytes, !principal.isAnonymous() || !access.state().enabled());
+            checkHeap(context.isInternal());
             return write.apply(context);
         }
         Runnable release = reserve.apply(user, held);
         try {
             checkSize(costBytes, held.isEmpty());
+            checkHeap(true);
             // A short deadline would end the reservation while the write is still in flight.
             CallContext untimed = new CallContext(
                     context.caller(),
@@ -146,6 +150,17 @@ public final class Quota {
                 raise();
             }
             throw EtcdError.NO_SPACE.exception();
+        }
+    }
+
+    /** Raises no alarm, because the shortage is this member's alone, and ends when its clients leave. */
+    private static void checkHeap(boolean forDiscovery) {
+        HeapPool pool = HeapPool.ofThisProcess();
+        if (forDiscovery ? pool.freeBytes() <= 0 : !pool.admitsWrites()) {
+            throw new EtcdException(
+                    EtcdError.NO_SPACE.code(),
+                    "rollcall: keys, services and subscriptions fill the heap of this member: give it more memory,"
+                            + " delete keys and compact, or move xDS clients to client agents");
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.etcd.common;
 
 import dev.rollcall.agent.member.api.MemberInfo;
+import dev.rollcall.net.heap.HeapPool;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.PutRequest;
@@ -108,7 +109,9 @@ final class ServiceShares {
     private Size free(Size held) {
         long quota = info.dbSizeQuotaBytes() > 0 ? info.dbSizeQuotaBytes() : Long.MAX_VALUE;
         return new Size(
-                info.indexQuotaBytes() - store.indexBytes(),
+                Math.min(
+                        info.indexQuotaBytes() - store.indexBytes(),
+                        HeapPool.ofThisProcess().freeBytes()),
                 Math.min(quota, info.dbSizeDiskLimitBytes()) - Math.max(info.dbSizeInUseBytes(), held.fileBytes()));
     }
 

@@ -147,7 +147,7 @@ public final class WatchStream extends ServedStream {
         Watcher watcher = new Watcher(this, chooseId(request), range, request, user);
         watcher.next = start == 0 ? published + 1 : start;
         watcher.progressFloor = start == 0 ? published : start;
-        if (!openStreams.reserve(watcher.bytes())) {
+        if (!openStreams.reserveLasting(watcher.bytes())) {
             sendControl(response(published, NO_WATCHER)
                     .setCreated(true)
                     .setCanceled(true)

@@ -65,6 +65,7 @@ public record MemberFiles(
         ClusterJoin.@Nullable Result joined = joins ? new ClusterJoin(config).await() : null;
         recovery.opening();
         DataDirectory directory = DataDirectory.open(config.dataDir());
+        directory.space().limitPending(HeapShares.ofThisProcess().unflushedBytes());
         @Nullable SqliteLog log = null;
         @Nullable SqliteState file = null;
         try {
