@@ -121,6 +121,17 @@ public final class ExternalServices {
                 .map(scanned -> List.copyOf(found.values()));
     }
 
+    /**
+     * Returns one of the definitions of a node.
+     *
+     * @deprecated the user of any service can name any node; use {@link #list} and {@link #find}
+     */
+    @Deprecated(since = "0.3.0")
+    public Future<Optional<ExternalService>> anyOfNode(String node) {
+        return list(one -> one.node().equals(node))
+                .compose(all -> all.isEmpty() ? Future.succeededFuture(Optional.empty()) : find(all.get(0)));
+    }
+
     /** Whether there is any definition. */
     public Future<Boolean> exist() {
         return loop.call(() ->
