@@ -95,14 +95,12 @@ final class MemberCommand {
             try (BlockingEtcdClient calls = etcdClient()) {
                 List<Member> members = list(calls);
                 requireReachable(members);
-                // The name appears only in the printed flags. A voter that cannot start with them still counts towards
-                // the quorum.
                 if (!json()
                         && (!name.matches("[^,=]+")
                                 || members.stream()
                                         .anyMatch(other -> other.getName().equals(name)))) {
-                    throw new CommandException("no member added: '" + name
-                            + "' could not start: use a name that no member has, without ',' and '='");
+                    err().println(
+                                    "rollcall: the new member cannot start with the printed flags: give it a name that no other member has, without ',' and '='");
                 }
                 response = calls.call(EtcdMethod.MEMBER_ADD, request, MemberAddResponse.parser());
             }
