@@ -388,11 +388,15 @@ final class InstanceReconciler implements SharedLease.Holder {
             LOG.warn("{}: instance record was deleted from the store, registering again", this);
         }
         if (pool == null) {
-            // Until the first probes complete, the record says more than this agent knows.
+            // Until the first probes complete, the record says more than this agent knows. A missing one may have been
+            // deleted as dead.
             boolean known = goal != Goal.PRELIMINARY
-                    || stored == null
-                    || request != null
-                    || !stored.details().override().equals(wanted.details().override());
+                    || (stored == null
+                            ? !wanted.isEndpoint()
+                            : request != null
+                                    || !stored.details()
+                                            .override()
+                                            .equals(wanted.details().override()));
             return known ? write(wanted, null, 0) : Future.succeededFuture();
         }
         return writeUnderLease(pool, wanted, goal == Goal.PRELIMINARY ? stored : null);

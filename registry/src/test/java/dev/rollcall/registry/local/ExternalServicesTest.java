@@ -323,6 +323,22 @@ class ExternalServicesTest {
     }
 
     @Test
+    void deletedInstanceDoesNotReturnWithTheInitialStatusOfItsCheck() throws IOException {
+        register(cluster.start("any"), db(CheckDefinition.tcp("10.0.0.9:5432").initialStatus(Status.PASSING)));
+        cluster.store.delete("rollcall/instances/db/d1", "rollcall/endpoints/db/d1");
+        long deleted = cluster.store.revision();
+        cluster.probeResult = new CheckResult(Outcome.REFUSED, "refused");
+        elect("next");
+        cluster.advance(ofSeconds(10));
+        assertEquals(Status.CRITICAL, status());
+        assertEquals(
+                List.of(),
+                cluster.changesAfter(deleted).stream()
+                        .filter(keys -> keys.contains("endpoints"))
+                        .toList());
+    }
+
+    @Test
     void deregistrationWorksOnAFullStore() throws IOException {
         Agent agent = cluster.start("any");
         register(agent, tagged("db", "d1", 0));
