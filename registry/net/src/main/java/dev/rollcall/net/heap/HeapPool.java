@@ -44,7 +44,7 @@ public final class HeapPool {
         parts.remove(part);
     }
 
-    /** What the writes of this agent and of the users of services may still take. */
+    /** What the writes of this agent and of authenticated users may still take. */
     public long freeBytes() {
         if (!parts.containsKey(Part.INDEX)) {
             return Long.MAX_VALUE;

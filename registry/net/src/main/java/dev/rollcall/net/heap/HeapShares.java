@@ -53,7 +53,7 @@ public record HeapShares(long heapBytes, long acceptedRequestBytes) {
         return Math.max(indexBytes() + tableBytes(true) + poolReserveBytes(), (heapBytes - unpooledBytes()) / 4 * 3);
     }
 
-    /** The end of the pool, which only discovery may use. */
+    /** The end of the pool, which only the agent itself and authenticated users may use. */
     public long poolReserveBytes() {
         return heapBytes / 16;
     }

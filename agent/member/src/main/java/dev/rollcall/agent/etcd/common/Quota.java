@@ -118,7 +118,8 @@ public final class Quota {
         Optional<Size> held = shares.heldBy(user).or(() -> shares.heldBy(principal.user()));
         if (held.isEmpty() && !user.equals(TokenFormats.VOTER_USER)) {
             checkSize(costBytes, !principal.isAnonymous() || !access.state().enabled());
-            checkHeap(context.isInternal());
+            // A service's user can take a part of the reserve, which must not lock out the other users.
+            checkHeap(context.isInternal() || !principal.isAnonymous());
             return write.apply(context);
         }
         Runnable release = reserve.apply(user, held);
@@ -154,9 +155,9 @@ public final class Quota {
     }
 
     /** Raises no alarm, because the shortage is this member's alone, and ends when its clients leave. */
-    private static void checkHeap(boolean forDiscovery) {
+    private static void checkHeap(boolean mayUseReserve) {
         HeapPool pool = HeapPool.ofThisProcess();
-        if (forDiscovery ? pool.freeBytes() <= 0 : !pool.admitsWrites()) {
+        if (mayUseReserve ? pool.freeBytes() <= 0 : !pool.admitsWrites()) {
             throw new EtcdException(
                     EtcdError.NO_SPACE.code(),
                     "rollcall: keys, services and subscriptions fill the heap of this member: give it more memory,"
