@@ -155,9 +155,11 @@ public final class Quota {
     }
 
     /** Raises no alarm, because the shortage is this member's alone, and ends when its clients leave. */
-    private static void checkHeap(boolean mayUseReserve) {
+    private void checkHeap(boolean mayUseReserve) {
         HeapPool pool = HeapPool.ofThisProcess();
-        if (mayUseReserve ? pool.freeBytes() <= 0 : !pool.admitsWrites()) {
+        // One service can fill the pool with its instances and checks, but cannot take this much of the index.
+        boolean largeIndex = store.indexBytes() > info.indexQuotaBytes() / 3 * 2;
+        if (mayUseReserve ? largeIndex && pool.freeBytes() <= 0 : !pool.admitsWrites()) {
             throw new EtcdException(
                     EtcdError.NO_SPACE.code(),
                     "rollcall: keys, services and subscriptions fill the heap of this member: give it more memory,"

@@ -2,6 +2,7 @@ package dev.rollcall.agent.etcd.common;
 
 import dev.rollcall.agent.member.api.MemberInfo;
 import dev.rollcall.net.heap.HeapPool;
+import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.PutRequest;
@@ -107,11 +108,12 @@ final class ServiceShares {
 
     /** @param held replaces the size of the file while that lags behind, until the next flush */
     private Size free(Size held) {
+        // Small services can register even if another has filled the pool.
+        long pool = Math.max(
+                HeapPool.ofThisProcess().freeBytes(), HeapShares.ofThisProcess().poolReserveBytes());
         long quota = info.dbSizeQuotaBytes() > 0 ? info.dbSizeQuotaBytes() : Long.MAX_VALUE;
         return new Size(
-                Math.min(
-                        info.indexQuotaBytes() - store.indexBytes(),
-                        HeapPool.ofThisProcess().freeBytes()),
+                Math.min(info.indexQuotaBytes() - store.indexBytes(), pool),
                 Math.min(quota, info.dbSizeDiskLimitBytes()) - Math.max(info.dbSizeInUseBytes(), held.fileBytes()));
     }
 
