@@ -116,11 +116,18 @@ public final class HealthChecks {
                         definition.id(),
                         id -> running.stream()
                                 .filter(check -> same.test(check.definition(), definition))
+                                .filter(check -> !isAnother(check.definition(), definition))
                                 .findFirst()
                                 .orElse(null)));
             }
         }
         return continued;
+    }
+
+    /** A default id is only a position, so another name or type there is another check. */
+    private static boolean isAnother(CheckDefinition running, CheckDefinition next) {
+        return next.id().startsWith("service:")
+                && (running.type() != next.type() || !running.name().equals(next.name()));
     }
 
     private static String withoutPosition(CheckDefinition check) {

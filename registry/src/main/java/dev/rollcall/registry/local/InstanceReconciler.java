@@ -601,12 +601,13 @@ final class InstanceReconciler implements SharedLease.Holder {
             desired.conflictChanged();
             LOG.error(
                     "{} is already registered by agent {} (epoch {}), this is agent {} (epoch {}):"
-                            + " change --service-id of one of them, or stop one",
+                            + " change {}--service-id of one of them, or stop one",
                     this,
                     other.id(),
                     other.epoch(),
                     agent.id(),
-                    agent.epoch());
+                    agent.epoch(),
+                    other.id().equals(agent.id()) ? "--name and " : "");
         }
         // No audit covers an instance without a lease.
         loop.cancel(retryTimer);

@@ -6,8 +6,9 @@ import java.nio.file.Path;
 public final class NotSavedException extends RuntimeException {
     NotSavedException(Path file, Throwable cause) {
         super(
-                "the change is in effect, but it cannot be saved and is lost when the agent restarts: " + file + ": "
-                        + cause + ": set --data-dir to a writable directory with free space and repeat the request",
+                "the change is in effect, but it cannot be saved and is lost if the agent restarts first: " + file
+                        + ": " + cause
+                        + ": free space, after which the agent saves it, or set --data-dir to a writable directory",
                 cause,
                 false,
                 false);

@@ -113,6 +113,15 @@ class RedefinitionTest {
     }
 
     @Test
+    void anotherCheckWithTheSameDefaultIdStartsWithItsOwnStatus() {
+        register(web("w", ttl(5, Status.PASSING).name("one")));
+        register(web("w", ttl(6, Status.CRITICAL).name("one")));
+        assertEquals(Status.PASSING, stored().status());
+        register(web("w", ttl(6, Status.CRITICAL).name("two")));
+        assertEquals(Status.CRITICAL, stored().status());
+    }
+
+    @Test
     void checkKeepsItsStatusWhenItsNumberChanges() {
         reload(web("w", ttl(5, Status.PASSING), ttl(6, Status.PASSING)));
         agent.get(own -> own.services.report("web", "w", "service:w:2", Status.CRITICAL, ""));

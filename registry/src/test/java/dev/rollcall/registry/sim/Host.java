@@ -30,6 +30,8 @@ final class Host {
     private final World world;
     private Path savedServices;
     private boolean cut;
+    /** Whether the store, or a backup of it, may have a record that this host has handed over. */
+    private boolean handedOver;
 
     Host(World world, String name, String address, List<App> apps) {
         this.world = world;
@@ -64,6 +66,14 @@ final class Host {
     void start() {
         if (agent == null) {
             world.trace(name + " starts at " + address + " with " + apps);
+            if (handedOver) {
+                // The checks continue with the status in the record, which can be outdated, and count their failures
+                // anew.
+                for (App app : apps) {
+                    app.failedProbes = 0;
+                    app.reasons.put(Reason.FAILED_PROBES, State.NO);
+                }
+            }
             agent = new Agent(world, this);
             agent.link.setCut(cut);
             agent.start();
@@ -77,6 +87,7 @@ final class Host {
         Agent stopping = agent;
         if (stopping != null) {
             world.trace(name + " hands over");
+            handedOver = true;
             // Short enough for the instances of a host that is replaced meanwhile to expire before the final check.
             stopping.services
                     .handover()
@@ -199,6 +210,7 @@ final class Host {
 
     /** The agent has probed one of its applications. */
     void probed(App app) {
+
         app.failedProbes = app.listening ? 0 : app.failedProbes + 1;
         boolean failed = app.failedProbes > CheckDefinition.DEFAULT_FALL;
         app.reasons.put(Reason.FAILED_PROBES, failed ? State.YES : State.NO);
@@ -213,7 +225,9 @@ final class Host {
         }
         world.trace(name + " writes " + instance.service() + "/" + instance.id() + " as " + instance.status());
         for (App app : apps) {
-            if (instance.isEndpoint() && app.key().equals(put.key()) && app.certainlyOut() != null) {
+            // A handover moves the record of an earlier run as it is, if there has been no probe yet.
+            boolean moved = put.value().contains("\"handover\"") && app.certainlyOut() == Reason.FAILED_PROBES;
+            if (!moved && instance.isEndpoint() && app.key().equals(put.key()) && app.certainlyOut() != null) {
                 throw world.violation(name + " makes " + app + " an endpoint in spite of " + app.certainlyOut());
             }
         }
