@@ -118,6 +118,7 @@ public final class Quota {
         Optional<Size> held = shares.heldBy(user).or(() -> shares.heldBy(principal.user()));
         if (held.isEmpty() && !user.equals(TokenFormats.VOTER_USER)) {
             checkSize(costBytes, !principal.isAnonymous() || !access.state().enabled());
+            access.state().checkUser(principal); // clients log in only after this error
             // A service's user can take a part of the reserve, which must not lock out the other users.
             checkHeap(context.isInternal() || !principal.isAnonymous());
             return write.apply(context);
