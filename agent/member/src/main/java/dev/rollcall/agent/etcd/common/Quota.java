@@ -117,10 +117,13 @@ public final class Quota {
         String user = Objects.requireNonNullElse(principal.via(), principal.user());
         Optional<Size> held = shares.heldBy(user).or(() -> shares.heldBy(principal.user()));
         if (held.isEmpty() && !user.equals(TokenFormats.VOTER_USER)) {
-            checkSize(costBytes, !principal.isAnonymous() || !access.state().enabled());
-            access.state().checkUser(principal); // clients log in only after this error
-            // A service's user can take a part of the reserve, which must not lock out the other users.
-            checkHeap(context.isInternal() || !principal.isAnonymous());
+            // A caller without a login gets the error that asks for one, after the checks of the format.
+            boolean needsLogin = principal.isAnonymous() && access.state().enabled();
+            checkSize(costBytes, !needsLogin);
+            if (!needsLogin) {
+                // A service's user can take a part of the reserve, which must not lock out the other users.
+                checkHeap(context.isInternal() || !principal.isAnonymous());
+            }
             return write.apply(context);
         }
         Runnable release = reserve.apply(user, held);
