@@ -47,6 +47,8 @@ final class HealthCheck {
     private @Nullable String problem;
     private boolean started;
     private long startingTimer = -1;
+    /** Up to the threshold. They count against a status that {@link #takeOver} finds later. */
+    private int failuresWhileStarting;
     /** Whether the check is shown as critical until its first pass. */
     private boolean overdue;
     /** Whether a first result that fails makes the check critical. */
@@ -206,6 +208,9 @@ final class HealthCheck {
     void takeOver(CheckSummary stored) {
         if (source instanceof ProbeSchedule && (last == null || state.status() == Status.STARTING)) {
             state = state.with(stored.status());
+            for (int counted = 0; last != null && counted < failuresWhileStarting; counted++) {
+                state = stateAfter(last.outcome());
+            }
         }
         if (source instanceof ProbeSchedule
                 && status() == Status.PASSING
@@ -310,7 +315,11 @@ final class HealthCheck {
         }
         problem = null;
         probes.problems().resolved(this);
-        apply(result, stateAfter(result.outcome()));
+        CheckState next = stateAfter(result.outcome());
+        if (next.status() == Status.STARTING) {
+            failuresWhileStarting = Math.min(failuresWhileStarting + 1, next.fall());
+        }
+        apply(result, next);
     }
 
     private CheckState stateAfter(Outcome outcome) {

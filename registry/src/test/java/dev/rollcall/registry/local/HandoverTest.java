@@ -158,6 +158,20 @@ class HandoverTest {
     }
 
     @Test
+    void probesThatFailBeforeTheStoreRespondsCount() throws IOException {
+        announce();
+        stop();
+        announcedRevision = cluster.store.revision();
+        cluster.probeResult = new CheckResult(Outcome.FAIL, "timeout");
+        cluster.store.down(true);
+        start(WEB);
+        cluster.advance(ofSeconds(15));
+        cluster.store.down(false);
+        cluster.advance(ofSeconds(10));
+        assertEquals(List.of("critical"), statuses(KEY));
+    }
+
+    @Test
     void instanceThatTheNextStartLacksIsDeleted() throws IOException {
         announce();
         stop();
