@@ -119,7 +119,11 @@ final class EarlierLosses {
         return reader.read(HistoryLoader.instances(service + "/", revision), pair -> {
                     HistoryEvent event = last.get(pair.key());
                     Instance instance = InstanceTracker.decode(pair);
-                    if (instance != null && event != null && isLoss(event) && lostBytes < HistoryMemory.MAX_BYTES) {
+                    if (instance != null
+                            && event != null
+                            && isLoss(event)
+                            && !InstanceRecord.isHandedOver(pair.value())
+                            && lostBytes < HistoryMemory.MAX_BYTES) {
                         lostBytes += instance.heapBytes();
                         lost.put(instance, Math.max(0, nowMs - event.timeMs()));
                     }

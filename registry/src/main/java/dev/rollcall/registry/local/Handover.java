@@ -30,7 +30,6 @@ public final class Handover {
     /** No agent checks the instances during this time. */
     private static final Duration MAX_TIME = Duration.ofHours(1);
 
-    private static final String FIELD = "handover";
     private static final long CALL_TIMEOUT_MS = 5_000;
     private static final long TAKEOVER_POLL_MS = 500;
 
@@ -162,14 +161,5 @@ public final class Handover {
                 complete();
             }
         });
-    }
-
-    static JsonObject mark(JsonObject record) {
-        return record.put(FIELD, true);
-    }
-
-    /** @param record null, or a valid instance record */
-    static boolean isMarked(KeyValue.@Nullable Pair record) {
-        return record != null && new JsonObject(record.value()).containsKey(FIELD);
     }
 }

@@ -21,6 +21,7 @@ import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -484,7 +485,8 @@ final class InstanceReconciler implements SharedLease.Holder {
             }
         } else if (stored != null) {
             if (agent.id().equals(stored.agent().id())) {
-                handedOver = Handover.isMarked(keys.instance().pair());
+                handedOver = InstanceRecord.isHandedOver(
+                        Objects.requireNonNull(keys.instance().pair()).value());
                 desired.found(stored, handedOver);
             }
             agent = agent.after(stored.agent());
@@ -494,7 +496,7 @@ final class InstanceReconciler implements SharedLease.Holder {
     private Future<Void> write(Instance instance, @Nullable SharedLease lease, long leaseId) {
         JsonObject json = InstanceRecord.encode(instance);
         boolean handingOver = pool != null && leaseId == pool.handoverLease();
-        String record = asStored((handingOver ? Handover.mark(json) : json).encode());
+        String record = asStored((handingOver ? InstanceRecord.handedOver(json) : json).encode());
         // gRPC clients would connect to port 0.
         String endpoint = instance.isEndpoint() && instance.port() != 0
                 ? asStored(InstanceRecord.encodeEndpoint(instance).encode())

@@ -4,6 +4,7 @@ import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.Map;
+import org.apiguardian.api.API;
 
 /**
  * Encodes and decodes the store keys and JSON values of instances. Endpoint keys use the layout that etcd's gRPC naming
@@ -70,6 +71,18 @@ public final class InstanceRecord {
             record.put("consul", new JsonObject(details.consul()));
         }
         return record;
+    }
+
+    /** Marks an encoded record as left by an agent that stops with a handover. */
+    @API(status = API.Status.INTERNAL)
+    public static JsonObject handedOver(JsonObject record) {
+        return record.put("handover", true);
+    }
+
+    /** Whether a stored record has that mark. No text in the record matches, because its quotes are escaped. */
+    @API(status = API.Status.INTERNAL)
+    public static boolean isHandedOver(String record) {
+        return record.contains("\"handover\":true");
     }
 
     private static JsonObject encodeCheck(CheckSummary check) {

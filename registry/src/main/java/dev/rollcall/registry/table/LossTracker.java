@@ -2,6 +2,7 @@ package dev.rollcall.registry.table;
 
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.port.KeyValue.Pair;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -20,6 +21,7 @@ import java.util.function.LongSupplier;
  *
  * <p>A deleted record counts as a loss if its instance received traffic and the record had a lease. Agents write {@code
  * draining} before they deregister an instance. A record without a lease cannot expire, so its deletion was intended.
+ * So is the end of a handover.
  *
  * <p>Confined to one thread, except for {@link #lookedUp}.
  */
@@ -30,8 +32,8 @@ final class LossTracker {
     private final LongSupplier clockMs;
     /** Stored instances of each service that also has suspects. */
     private final Map<String, List<Instance>> storedOfProtected = new HashMap<>();
-    /** Instances whose record has no lease. */
-    private final Set<Instance> withoutLease =
+    /** Instances whose deletion would be no loss. */
+    private final Set<Instance> neverLost =
             new TreeSet<>(Comparator.comparing(Instance::service).thenComparing(Instance::id));
     /** Services with losses for which {@link #decide} has not been called. */
     private final Set<String> undecided = new HashSet<>();
@@ -44,17 +46,21 @@ final class LossTracker {
         this.clockMs = clockMs;
     }
 
-    void written(Instance instance, boolean hasLease) {
-        withoutLease.remove(instance);
-        if (!hasLease) {
-            withoutLease.add(instance);
+    static boolean canBeLost(Pair record) {
+        return record.lease() != 0 && !InstanceRecord.isHandedOver(record.value());
+    }
+
+    void written(Instance instance, boolean canBeLost) {
+        neverLost.remove(instance);
+        if (!canBeLost) {
+            neverLost.add(instance);
         }
         protection.registered(instance, clockMs.getAsLong());
     }
 
     /** @param mayKeep false if the instance must not become a suspect */
     void deleted(Instance last, boolean mayKeep) {
-        boolean expires = !withoutLease.remove(last);
+        boolean expires = !neverLost.remove(last);
         if (expires && mayKeep && last.isEndpoint()) {
             protection.lost(last, clockMs.getAsLong());
             undecided.add(last.service());

@@ -167,8 +167,8 @@ final class TableModel {
     final class Load {
         private final Map<String, SortedMap<String, Instance>> listed = new TreeMap<>();
         private final Map<String, Long> indexes = new HashMap<>();
-        /** The listed instances whose record has no lease. */
-        private final Set<Instance> withoutLease = Collections.newSetFromMap(new IdentityHashMap<>());
+        /** The listed instances whose deletion would be no loss. */
+        private final Set<Instance> neverLost = Collections.newSetFromMap(new IdentityHashMap<>());
         /** Keys without an id that were written after the current content. */
         private final List<String> otherKeys = new ArrayList<>();
 
@@ -209,7 +209,7 @@ final class TableModel {
             listedSpace = new TableSpace();
             listed.clear();
             indexes.clear();
-            withoutLease.clear();
+            neverLost.clear();
             otherKeys.clear();
         }
 
@@ -230,12 +230,12 @@ final class TableModel {
                 if (known && pair.modRevision() > snapshot.revision()) {
                     otherKeys.add(pair.key());
                 }
-            } else if (add(records.decode(pair), pair.lease()) || views.has(name.service())) {
+            } else if (add(records.decode(pair), LossTracker.canBeLost(pair)) || views.has(name.service())) {
                 indexes.merge(name.service(), pair.modRevision(), Math::max);
             }
         }
 
-        private boolean add(@Nullable Instance decoded, long lease) {
+        private boolean add(@Nullable Instance decoded, boolean canBeLost) {
             if (decoded == null) {
                 return false;
             }
@@ -252,8 +252,8 @@ final class TableModel {
             }
             changed(size);
             instancesOf(instance.service()).put(instance.id(), instance);
-            if (lease == 0) {
-                withoutLease.add(instance);
+            if (!canBeLost) {
+                neverLost.add(instance);
             }
             return true;
         }
@@ -273,7 +273,7 @@ final class TableModel {
 
         private void remove(Instance displaced) {
             instancesOf(displaced.service()).remove(displaced.id());
-            withoutLease.remove(displaced);
+            neverLost.remove(displaced);
             changed(equalStored(displaced) == null ? -listedSpace.sizeOf(displaced) : 0);
         }
 
@@ -349,7 +349,7 @@ final class TableModel {
             }
         }
         space.listed(name, load.listedSpace, storedLimit());
-        listed.values().forEach(one -> register(space.share(one), !load.withoutLease.contains(one), touched));
+        listed.values().forEach(one -> register(space.share(one), !load.neverLost.contains(one), touched));
         losses.decide(service -> instances);
         addProtectionChanges(touched);
         touched.remove(name);
@@ -412,7 +412,7 @@ final class TableModel {
         }
         load.otherKeys.forEach(losses::otherKeyWritten);
         for (SortedMap<String, Instance> instances : listed.values()) {
-            instances.values().forEach(instance -> losses.written(instance, !load.withoutLease.contains(instance)));
+            instances.values().forEach(instance -> losses.written(instance, !load.neverLost.contains(instance)));
         }
         losses.decide(name -> listed.getOrDefault(name, Collections.emptySortedMap()));
         // The views of all services are replaced.
@@ -465,7 +465,7 @@ final class TableModel {
             space.missingRecordEnded(name.service());
         }
         if (instance != null) {
-            register(instance, pair.lease() != 0, touched);
+            register(instance, LossTracker.canBeLost(pair), touched);
         } else if (last != null) {
             removed(last, change.deleted());
         }
@@ -480,8 +480,8 @@ final class TableModel {
         return last;
     }
 
-    private void register(Instance instance, boolean hasLease, Map<String, SortedMap<String, Instance>> touched) {
-        losses.written(instance, hasLease);
+    private void register(Instance instance, boolean canBeLost, Map<String, SortedMap<String, Instance>> touched) {
+        losses.written(instance, canBeLost);
         Function<String, SortedMap<String, Instance>> held =
                 name -> touched.computeIfAbsent(name, this::storedInstances);
         if (protection.bytes() > 0) {

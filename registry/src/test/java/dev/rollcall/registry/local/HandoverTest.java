@@ -108,6 +108,23 @@ class HandoverTest {
     }
 
     @Test
+    void instancesThatExpireAtTheEndOfTheTimeAreNoSuspects() throws IOException {
+        for (int port = 1; port <= 3; port++) {
+            ServiceDefinition more =
+                    ServiceDefinition.named("web").id("w" + port).port(port).build();
+            agent.get(own -> own.services.register(more, false));
+        }
+        Agent watching = cluster.start("watching");
+        announce();
+        stop();
+        Agent listing = cluster.start("listing");
+        cluster.store.expire(lease());
+        cluster.advance(ofSeconds(1));
+        assertEquals(List.of(), watching.table.snapshot().service("web").instances());
+        assertEquals(List.of(), listing.table.snapshot().service("web").instances());
+    }
+
+    @Test
     void stopAfterTheTimeDrains() {
         announce();
         cluster.advance(ofSeconds(61));
