@@ -21,9 +21,9 @@ class InstanceUsersTest {
     private long revision;
 
     private InstanceChange apply(String key, String value) {
-        return Objects.requireNonNull(tracker.apply(
+        return Objects.requireNonNull(Objects.requireNonNull(tracker.apply(
                         new KeyValue.Change(new KeyValue.Pair(key, value, 1, ++revision, 7), value.isEmpty())))
-                .change();
+                .change());
     }
 
     private String put(Status status, String drainUser) {
