@@ -155,6 +155,7 @@ public final class Commands implements CommandRunner {
                 // Values from the environment are literal; only the help has variables.
                 .setInterpolateVariables(false)
                 .setExecutionStrategy(parsed -> {
+                    refuseFileAsService(parsed);
                     commands.setInterpolateVariables(true);
                     return new CommandLine.RunLast().execute(parsed);
                 })
@@ -178,6 +179,18 @@ public final class Commands implements CommandRunner {
                 })
                 .execute(args.toArray(String[]::new));
         return written(exit, lines, errors);
+    }
+
+    /** No name of a service begins with {@code @}, so such an argument can only be a file. */
+    private static void refuseFileAsService(CommandLine.ParseResult parsed) {
+        for (CommandLine command : parsed.asCommandLineList()) {
+            for (var parameter : command.getParseResult().matchedPositionals()) {
+                List<String> given = parameter.originalStringValues();
+                if (parameter.paramLabel().equals("SERVICE") && given.get(0).startsWith("@")) {
+                    throw new CommandLine.UnmatchedArgumentException(command, given);
+                }
+            }
+        }
     }
 
     /** Releases before 0.2.0 replace {@code @FILE} by its content. That still applies where the literal text does not parse. */

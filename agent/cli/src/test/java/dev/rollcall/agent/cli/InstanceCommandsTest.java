@@ -12,6 +12,8 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalTime;
@@ -26,6 +28,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -150,6 +153,13 @@ class InstanceCommandsTest {
         assertEquals(0, Commands.run(drain, Map.of("ROLLCALL_DRAIN_UNTIL_RESTART", "Yes\r"), out, out));
         assertEquals(2, Commands.run(drain, Map.of("ROLLCALL_DRAIN_UNTIL_RESTART", "maybe"), out, out));
         assertEquals(Collections.nCopies(2, "POST /v1/agent/drain {'untilRestart':true}"), changes);
+    }
+
+    @Test
+    void readsAFileOfArgumentsInPlaceOfAService(@TempDir Path directory) throws IOException {
+        responses.put("GET /v1/services/web?all=true", "{'instances':[" + INSTANCE + "]}");
+        assertTrue(run(0, "instances @" + Files.writeString(directory.resolve("arguments"), "web\n"))
+                .contains("o-1"));
     }
 
     @Test
