@@ -24,6 +24,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Refuses writes that would grow a store above its quota, and raises the NOSPACE alarm, so that every member refuses
@@ -31,6 +33,8 @@ import java.util.stream.Stream;
  * event loop. {@link ServiceShares} refuses the users of services earlier.
  */
 public final class Quota {
+    private static final Logger LOG = LoggerFactory.getLogger(Quota.class);
+
     /** Overhead of a key; value from etcd. */
     private static final long KEY_BYTES = 512;
 
@@ -176,6 +180,13 @@ public final class Quota {
         if (store.alarms().rows().contains(alarm) || !raising.compareAndSet(false, true)) {
             return;
         }
+        LOG.warn(
+                "raising the alarm NOSPACE: the state file has {} of {} bytes, the index {} of {}. Delete keys, compact and defragment, or give the"
+                        + " voters a larger --quota-backend-bytes or more memory; then run 'etcdctl alarm disarm'",
+                info.dbSizeBytes(),
+                info.dbSizeQuotaBytes(),
+                store.indexBytes(),
+                info.indexQuotaBytes());
         byte[] body = AlarmRequest.newBuilder()
                 .setAction(AlarmRequest.AlarmAction.ACTIVATE)
                 .setMemberID(info.memberId())
