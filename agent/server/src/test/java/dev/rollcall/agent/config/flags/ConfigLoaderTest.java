@@ -236,8 +236,9 @@ class ConfigLoaderTest {
 
     @Test
     void refusesSecurityVariables() {
-        assertEquals("--cert-file and --key-file need each other", refused("", Map.of("ETCD_CERT_FILE", "/x")));
-        assertEquals("--cert-file and --key-file need each other", refused("", Map.of("ROLLCALL_KEY_FILE", "/x")));
+        String https = "--listen-client-urls https://127.0.0.1:2379";
+        assertEquals("--cert-file and --key-file need each other", refused(https, Map.of("ETCD_CERT_FILE", "/x")));
+        assertEquals("--cert-file and --key-file need each other", refused(https, Map.of("ROLLCALL_KEY_FILE", "/x")));
     }
 
     @Test
