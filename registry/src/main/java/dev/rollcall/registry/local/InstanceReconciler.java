@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
 final class InstanceReconciler implements SharedLease.Holder {
     private static final Logger LOG = LoggerFactory.getLogger(InstanceReconciler.class);
     private static final long CALL_TIMEOUT_MS = 5_000;
-    private static final long CONFLICT_READ_MS = 60_000;
+    private static final long CONFLICT_READ_MS = 10_000;
 
     private final EventLoopExecutor loop;
     private final KeyValue store;
