@@ -253,7 +253,7 @@ class JavaLibraryIT {
                 String[] tags = IntStream.range(0, 200)
                         .mapToObj(tag -> tag + "t".repeat(200))
                         .toArray(String[]::new);
-                assertRefused(503, "space exceeded", () -> {
+                assertRefused(503, "share of the store", () -> {
                     for (int port = 1; port <= 200; port++) {
                         web.register(RegistrationOptions.of("web", port)
                                 .withDrainDelay(Duration.ZERO)

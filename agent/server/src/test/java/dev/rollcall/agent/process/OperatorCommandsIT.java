@@ -39,6 +39,12 @@ class OperatorCommandsIT {
             endpoint = "127.0.0.1:" + voter.clientPort();
             new AgentMonitor(voter.clientPort()).awaitReady();
 
+            Await.until(
+                    "the voter has its list",
+                    () -> new AgentMonitor(voter.clientPort())
+                                    .get("/v1/services/web")
+                                    .statusCode()
+                            == 200);
             ByteArrayOutputStream watched = new ByteArrayOutputStream();
             Thread watch = new Thread(() -> run("instances web --watch", watched));
             watch.start();
