@@ -49,7 +49,10 @@ final class ListInvariants {
         }
         // A list is what the store contained at some time within the age that it reports.
         long behindMs = world.store.msSince(content);
-        if (behindMs - IN_FLIGHT_MS > table.ageMs()) {
+        // A later backup of the same history is a continuation, whose states the watch replays long after their time.
+        boolean replayed = behindMs != Long.MAX_VALUE
+                && world.store.hasRestoredBeyond(table.snapshot().revision(), table.ageMs() + IN_FLIGHT_MS);
+        if (behindMs - IN_FLIGHT_MS > table.ageMs() && !replayed) {
             throw world.violation("the list of " + agent + " reports an age of " + table.ageMs() + " ms, but the store "
                     + (behindMs == Long.MAX_VALUE ? "never had its content" : "had it " + behindMs + " ms ago"));
         }

@@ -32,6 +32,9 @@ final class SimulatedStore {
     private long digest;
     private long observedRevision;
     private boolean down;
+    private long restoredMs;
+    /** The revision of the last restored backup. */
+    private long restoredRevision;
 
     SimulatedStore(Vertx vertx, Events events) {
         this.keys = new InMemoryKeyValue(vertx, () -> Runnable::run);
@@ -76,6 +79,11 @@ final class SimulatedStore {
         return content == digest ? 0 : endedMs == null ? Long.MAX_VALUE : events.nowMs() - endedMs;
     }
 
+    /** Whether a backup that goes beyond a revision was restored within a time. */
+    boolean hasRestoredBeyond(long revision, long withinMs) {
+        return revision < restoredRevision && events.nowMs() - restoredMs <= withinMs;
+    }
+
     boolean isDown() {
         return down;
     }
@@ -89,6 +97,8 @@ final class SimulatedStore {
 
     void restore(Runnable backup) {
         keys.restore(backup);
+        restoredMs = events.nowMs();
+        restoredRevision = keys.revision();
         deadlinesMs.clear();
         observedRevision = -1;
         observe();
