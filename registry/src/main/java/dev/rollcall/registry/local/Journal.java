@@ -76,6 +76,10 @@ final class Journal {
         return file.position();
     }
 
+    long size() {
+        return path.toFile().length();
+    }
+
     void delete() throws IOException {
         close();
         Files.deleteIfExists(path);

@@ -101,7 +101,9 @@ final class SavedServicesFile {
             return SavedServices.NONE;
         }
         try {
-            return SavedServices.decode(Files.readString(path), journal::read);
+            SavedServices saved = SavedServices.decode(Files.readString(path), journal::read);
+            journalBytes = journal.size();
+            return saved;
         } catch (IOException | InvalidServiceException damaged) {
             Path aside = path.resolveSibling(path.getFileName() + ".damaged");
             try {

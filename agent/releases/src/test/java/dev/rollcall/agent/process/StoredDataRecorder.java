@@ -164,6 +164,8 @@ class StoredDataRecorder {
                 files.put(StoredData.USED_SERVICES, Files.readAllBytes(directory.resolve(StoredData.USED_SERVICES)));
                 expected.getJsonObject("pages").mergeIn(withoutIndexes(voter, EXTERNAL_PAGES));
                 expected.put("localPages", withoutIndexes(voter, LOCAL_PAGES));
+                // 0.2.0 merges the journal of an earlier run only with a change.
+                StoredData.put(voter, "/v1/agent/check/pass/disk", "");
                 voter.terminate();
                 JsonObject merged = new JsonObject(Files.readString(data.resolve(StoredData.SERVICES)));
                 merged.remove("id");
