@@ -15,6 +15,8 @@
     <module>storage</module>
     <module>registry/net</module>
     <module>registry/resolver</module>
+    <module>registry/model</module>
+    <module>registry/core</module>
     <module>registry</module>
     <module>agent</module>
     <module>sidecar-examples</module>
@@ -129,12 +131,6 @@
       </dependency>
       <dependency>
         <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-registry</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-      </dependency>
-      <dependency>
-        <groupId>dev.rollcall</groupId>
         <artifactId>rollcall-agent-grpc</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -222,6 +218,22 @@
       <dependency>
         <groupId>dev.rollcall</groupId>
         <artifactId>rollcall-agent-server</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>dev.rollcall</groupId>
+        <artifactId>rollcall-model</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rollcall</groupId>
+        <artifactId>rollcall-registry-core</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rollcall</groupId>
+        <artifactId>rollcall-registry-core</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
       </dependency>

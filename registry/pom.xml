@@ -8,13 +8,21 @@
   </parent>
   <artifactId>rollcall-registry</artifactId>
   <name>Rollcall :: registry</name>
-  <description>Service discovery: registration, health checks, endpoint table and DNS.</description>
+  <description>Service discovery: registration, external services, history and DNS.</description>
 
   <dependencies>
     <dependency>
       <!-- DNS uses its rules for zones and weights. Programs that were written against a release get the resolver from this artifact. -->
       <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-resolver</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-registry-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-model</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
@@ -78,13 +86,15 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>registry may only depend on registry/net, registry/resolver, vertx-core, its dependencies, slf4j-api and pcollections, because applications embed this jar</message>
+                  <message>registry may only depend on the modules below it, vertx-core, its dependencies, slf4j-api and pcollections, because applications embed this jar</message>
                   <excludes>
                     <exclude>*:*:*:jar:compile</exclude>
                     <exclude>*:*:*:jar:runtime</exclude>
                   </excludes>
                   <includes>
                     <include>dev.rollcall:rollcall-net</include>
+                    <include>dev.rollcall:rollcall-model</include>
+                    <include>dev.rollcall:rollcall-registry-core</include>
                     <include>io.vertx:vertx-core</include>
                     <include>io.vertx:vertx-core-logging</include>
                     <include>io.netty:*</include>
@@ -97,17 +107,6 @@
                 </bannedDependencies>
               </rules>
             </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals>
-              <goal>test-jar</goal>
-            </goals>
           </execution>
         </executions>
       </plugin>
@@ -140,6 +139,12 @@
         <dependency>
           <groupId>dev.rollcall</groupId>
           <artifactId>rollcall-net</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-registry-core</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>

@@ -105,13 +105,14 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/bench may use agent/client, agent/cli, storage/api and registry/net only</message>
+                  <message>agent/bench may use agent/client, agent/cli, storage/api, registry/model and registry/net only</message>
                   <excludes>
                     <exclude>dev.rollcall:*:*:jar:compile</exclude>
                     <exclude>dev.rollcall:*:*:jar:runtime</exclude>
                   </excludes>
                   <includes>
                     <include>dev.rollcall:rollcall-net</include>
+                    <include>dev.rollcall:rollcall-model</include>
                     <include>dev.rollcall:rollcall-agent-client</include>
                     <include>dev.rollcall:rollcall-agent-cli</include>
                     <include>dev.rollcall:rollcall-storage-api</include>

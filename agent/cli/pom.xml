@@ -21,6 +21,10 @@
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-model</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-agent-client</artifactId>
     </dependency>
     <dependency>
@@ -73,13 +77,14 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/cli may use agent/client, storage/api and registry/net only</message>
+                  <message>agent/cli may use agent/client, storage/api, registry/model and registry/net only</message>
                   <excludes>
                     <exclude>dev.rollcall:*:*:jar:compile</exclude>
                     <exclude>dev.rollcall:*:*:jar:runtime</exclude>
                   </excludes>
                   <includes>
                     <include>dev.rollcall:rollcall-net</include>
+                    <include>dev.rollcall:rollcall-model</include>
                     <include>dev.rollcall:rollcall-agent-client</include>
                     <include>dev.rollcall:rollcall-storage-api</include>
                     <include>dev.rollcall:rollcall-agent-base</include>

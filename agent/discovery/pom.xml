@@ -141,6 +141,8 @@
                     <include>dev.rollcall:rollcall-agent-client</include>
                     <include>dev.rollcall:rollcall-agent-base</include>
                     <include>dev.rollcall:rollcall-registry</include>
+                    <include>dev.rollcall:rollcall-registry-core</include>
+                    <include>dev.rollcall:rollcall-model</include>
                     <include>dev.rollcall:rollcall-resolver</include>
                     <include>dev.rollcall:rollcall-net</include>
                     <include>dev.rollcall:rollcall-storage-api</include>
@@ -183,7 +185,7 @@
         </dependency>
         <dependency>
           <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-registry</artifactId>
+          <artifactId>rollcall-registry-core</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>

@@ -200,6 +200,8 @@
                     <include>dev.rollcall:rollcall-storage</include>
                     <include>dev.rollcall:rollcall-storage-api</include>
                     <include>dev.rollcall:rollcall-registry</include>
+                    <include>dev.rollcall:rollcall-registry-core</include>
+                    <include>dev.rollcall:rollcall-model</include>
                     <include>dev.rollcall:rollcall-agent-grpc</include>
                     <include>dev.rollcall:rollcall-agent-client</include>
                     <include>dev.rollcall:rollcall-agent-cli:*:jar:runtime</include>
@@ -381,7 +383,7 @@
       <dependencies>
         <dependency>
           <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-registry</artifactId>
+          <artifactId>rollcall-registry-core</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>

@@ -166,7 +166,7 @@ class DnsIT {
                             .body()
                             .contains("127.0.0.1"));
             String pem =
-                    Path.of("../../registry/src/test/resources/tls/valid.pem").toString();
+                    Path.of("../../registry/core/src/test/resources/tls/valid.pem").toString();
             HttpClient client = vertx.createHttpClient();
             io.vertx.core.http.HttpServer proxy = vertx.createHttpServer(new HttpServerOptions()
                             .setSsl(true)
