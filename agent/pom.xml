@@ -18,6 +18,10 @@
     <module>member</module>
     <module>api</module>
     <module>discovery</module>
+    <module>http</module>
+    <module>consul</module>
+    <module>dns</module>
+    <module>xds</module>
     <module>cli</module>
     <module>server</module>
     <module>fleet</module>

@@ -8,7 +8,7 @@
   </parent>
   <artifactId>rollcall-agent-discovery</artifactId>
   <name>Rollcall :: agent :: discovery</name>
-  <description>Discovery over HTTP, Consul's API, DNS and xDS, filters and their index, and the web page.</description>
+  <description>What all adapters share: registration, permissions, the catalog and its filters.</description>
 
   <dependencies>
     <dependency>
@@ -60,6 +60,10 @@
       <artifactId>re2j</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.yaml</groupId>
+      <artifactId>snakeyaml</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
@@ -71,16 +75,6 @@
       <!-- Only tests run the APIs on the services of a member. -->
       <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-agent-member</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.ecwid.consul</groupId>
-      <artifactId>consul-api</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.vertx</groupId>
-      <artifactId>vertx-consul-client</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -107,17 +101,6 @@
 
   <build>
     <plugins>
-      <plugin>
-        <groupId>io.github.ascopes</groupId>
-        <artifactId>protobuf-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals>
-              <goal>generate</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>

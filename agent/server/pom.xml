@@ -22,6 +22,22 @@
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-http</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-consul</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-dns</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-xds</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-agent-discovery</artifactId>
     </dependency>
     <dependency>
@@ -189,7 +205,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/server may use agent/member, agent/discovery and what they use, and agent/cli in runtime scope only</message>
+                  <message>agent/server may use agent/member, the adapters and what they use, and agent/cli in runtime scope only</message>
                   <excludes>
                     <exclude>dev.rollcall:*:*:jar:compile</exclude>
                     <exclude>dev.rollcall:*:*:jar:runtime</exclude>
@@ -207,6 +223,10 @@
                     <include>dev.rollcall:rollcall-agent-cli:*:jar:runtime</include>
                     <include>dev.rollcall:rollcall-agent-base</include>
                     <include>dev.rollcall:rollcall-agent-member</include>
+                    <include>dev.rollcall:rollcall-agent-http</include>
+                    <include>dev.rollcall:rollcall-agent-consul</include>
+                    <include>dev.rollcall:rollcall-agent-dns</include>
+                    <include>dev.rollcall:rollcall-agent-xds</include>
                     <include>dev.rollcall:rollcall-agent-discovery</include>
                     <include>dev.rollcall:rollcall-agent-api</include>
                     <include>dev.rollcall:rollcall-resolver</include>
@@ -420,6 +440,12 @@
         <dependency>
           <groupId>dev.rollcall</groupId>
           <artifactId>rollcall-agent-discovery</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-agent-consul</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>

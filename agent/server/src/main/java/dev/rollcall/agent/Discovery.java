@@ -214,7 +214,8 @@ final class Discovery {
                         role::holdsStore,
                         self,
                         members::get,
-                        config.discovery().dns()),
+                        config.discovery().dns().listen(),
+                        config.discovery().dns().domain()),
                 blockingQueries,
                 gate);
         this.routes = List.of(

@@ -40,7 +40,7 @@ class AgentRulesTest {
                         .orElseThrow()
                         .getUri()
                         .toString()
-                        .matches(".*/agent/(server|member|api|discovery)/.*"))
+                        .matches(".*/agent/(server|member|api|discovery|http|consul|dns|xds)/target/.*"))
                 .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting()));
         assertTrue(sizes.containsKey("dev.rollcall.agent"));
         sizes.forEach((name, size) -> assertTrue(size <= 21, name + " has " + size + " classes: split it"));

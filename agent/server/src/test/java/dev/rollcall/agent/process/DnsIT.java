@@ -165,8 +165,8 @@ class DnsIT {
                             .get("/resolve?name=doh")
                             .body()
                             .contains("127.0.0.1"));
-            String pem =
-                    Path.of("../../registry/core/src/test/resources/tls/valid.pem").toString();
+            String pem = Path.of("../../registry/core/src/test/resources/tls/valid.pem")
+                    .toString();
             HttpClient client = vertx.createHttpClient();
             io.vertx.core.http.HttpServer proxy = vertx.createHttpServer(new HttpServerOptions()
                             .setSsl(true)

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.catalog;
 
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.registry.table.Lookup;

@@ -2,6 +2,7 @@ package dev.rollcall.agent.http.consul.query;
 
 import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.agent.catalog.Catalog;
+import dev.rollcall.agent.catalog.IncompleteLists;
 import dev.rollcall.agent.catalog.PagedList;
 import dev.rollcall.agent.catalog.filter.Filter;
 import dev.rollcall.agent.http.ListResponses;
@@ -10,7 +11,6 @@ import dev.rollcall.agent.http.consul.common.BlockingParameters;
 import dev.rollcall.agent.http.consul.common.BlockingQueries;
 import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
-import dev.rollcall.agent.http.discovery.IncompleteLists;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;

@@ -145,7 +145,7 @@ final class ClusterRoutes {
 
     /** The settings that Nomad reads. Port -1 means that there is no such listener. */
     private JsonObject debugConfig(Node node, boolean server) {
-        List<HostPort> dns = agent.dns().listen();
+        List<HostPort> dns = agent.dnsAddresses();
         return new JsonObject()
                 .put("Datacenter", agent.datacenter())
                 .put("NodeName", node.name())
@@ -155,7 +155,7 @@ final class ClusterRoutes {
                 .put("ConnectEnabled", false)
                 .put("GRPCPort", -1)
                 .put("GRPCTLSPort", -1)
-                .put("DNSDomain", agent.dns().domain() + ".")
+                .put("DNSDomain", agent.dnsDomain() + ".")
                 .put("DNSPort", dns.isEmpty() ? -1 : dns.get(0).port())
                 .put(
                         "DNSAddrs",

@@ -3,7 +3,6 @@ package dev.rollcall.agent.http.consul;
 import dev.rollcall.agent.access.TestGate;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.dns.DnsConfig;
 import dev.rollcall.agent.etcd.rpc.MemoryBackend;
 import dev.rollcall.agent.grpc.ServerTransport;
 import dev.rollcall.agent.http.consul.common.BlockingQueries;
@@ -117,7 +116,8 @@ final class ConsulFixture implements AutoCloseable {
                 () -> false,
                 self,
                 () -> Future.succeededFuture(members),
-                new DnsConfig(List.of(new HostPort("127.0.0.1", 8600)), "consul", 0, List.of()));
+                List.of(new HostPort("127.0.0.1", 8600)),
+                "consul");
         EventLoopExecutor loop = new EventLoopExecutor(vertx);
         ExternalServices external = new ExternalServices(loop, store, registry.table());
         NodeList nodes = new NodeList(

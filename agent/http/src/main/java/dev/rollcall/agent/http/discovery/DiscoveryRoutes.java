@@ -3,6 +3,7 @@ package dev.rollcall.agent.http.discovery;
 import dev.rollcall.agent.access.Gate;
 import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.agent.catalog.Catalog;
+import dev.rollcall.agent.catalog.IncompleteLists;
 import dev.rollcall.agent.catalog.InstanceSearch;
 import dev.rollcall.agent.catalog.PagedList;
 import dev.rollcall.agent.catalog.QueryFailures;

@@ -1,9 +1,10 @@
 package dev.rollcall.agent.http.consul;
 
-import dev.rollcall.agent.dns.DnsConfig;
 import dev.rollcall.registry.agents.Nodes;
+import dev.rollcall.registry.model.HostPort;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -23,7 +24,8 @@ public record AgentInfo(
         BooleanSupplier server,
         Supplier<Nodes.Host> self,
         Supplier<Future<JsonArray>> members,
-        DnsConfig dns) {
+        List<HostPort> dnsAddresses,
+        String dnsDomain) {
     Node node() {
         return Node.of(self.get(), datacenter);
     }
