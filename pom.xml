@@ -217,12 +217,6 @@
       </dependency>
       <dependency>
         <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-agent-server</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-      </dependency>
-      <dependency>
-        <groupId>dev.rollcall</groupId>
         <artifactId>rollcall-model</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -262,6 +256,12 @@
         <groupId>dev.rollcall</groupId>
         <artifactId>rollcall-agent-xds</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rollcall</groupId>
+        <artifactId>rollcall-agent-it</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
       </dependency>
       <dependency>
         <groupId>com.google.protobuf</groupId>
@@ -705,6 +705,7 @@
         </property>
       </activation>
       <modules>
+        <module>agent/it</module>
         <module>sidecar-examples/grpc</module>
         <module>agent/releases</module>
       </modules>

@@ -36,7 +36,7 @@
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-server</artifactId>
+      <artifactId>rollcall-agent-it</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

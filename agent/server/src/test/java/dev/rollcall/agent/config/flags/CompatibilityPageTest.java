@@ -87,7 +87,7 @@ class CompatibilityPageTest {
                 sources.put(file.getFileName().toString().replace(".java", ""), Files.readString(file));
             }
         }
-        String index = Files.readString(ROOT.resolve("agent/server/src/test/ETCD.md"));
+        String index = Files.readString(ROOT.resolve("agent/it/src/test/ETCD.md"));
         Matcher test =
                 Pattern.compile("`([A-Za-z0-9]+(?:Test|IT))\\.([A-Za-z0-9]+)`").matcher(index);
         int found = 0;

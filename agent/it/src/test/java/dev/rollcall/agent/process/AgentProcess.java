@@ -1,0 +1,228 @@
+package dev.rollcall.agent.process;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** An agent in its own operating system process, which can be started, stopped and killed repeatedly. */
+public final class AgentProcess implements AutoCloseable {
+    private static final String JAVA =
+            Path.of(System.getProperty("java.home"), "bin", "java").toString();
+
+    private final String name;
+    private final Path log;
+    private final List<String> arguments;
+    private final List<String> jvm = new ArrayList<>(List.of("-Xmx160m"));
+    private String jar = System.getProperty("rollcall.jar");
+    private int clientPort;
+    private List<String> wrapper = List.of();
+    private Map<String, String> environment = Map.of();
+    private @Nullable Process process;
+
+    /**
+     * Creates an agent that is not running.
+     *
+     * @param directory directory of its log
+     * @param arguments arguments of {@code rollcall agent}
+     */
+    public AgentProcess(String name, Path directory, List<String> arguments) {
+        this.name = name;
+        this.log = directory.resolve(name + ".log");
+        this.arguments = new ArrayList<>(arguments);
+    }
+
+    /** Creates a single-member cluster on free ports. */
+    public static AgentProcess singleVoter(String name, Path directory) {
+        List<Integer> ports = TestCluster.ports(2);
+        String client = "http://127.0.0.1:" + ports.get(0);
+        String peer = "http://127.0.0.1:" + ports.get(1);
+        AgentProcess agent = new AgentProcess(
+                name,
+                directory,
+                List.of(
+                        "--name=" + name,
+                        "--data-dir=" + directory.resolve(name),
+                        "--listen-client-urls=" + client,
+                        "--advertise-client-urls=" + client,
+                        "--listen-peer-urls=" + peer,
+                        "--initial-advertise-peer-urls=" + peer,
+                        "--initial-cluster=" + name + "=" + peer));
+        agent.clientPort = ports.get(0);
+        return agent;
+    }
+
+    /** Client port of {@link #singleVoter}. */
+    public int clientPort() {
+        return clientPort;
+    }
+
+    /** Adds JVM options, which override the default ones. */
+    public AgentProcess withJvm(String... options) {
+        jvm.addAll(List.of(options));
+        return this;
+    }
+
+    /** Adds arguments of {@code rollcall agent}. */
+    public AgentProcess withArguments(String... more) {
+        arguments.addAll(List.of(more));
+        return this;
+    }
+
+    /** Removes the flags of the first start, for a data directory that was created with other ports. */
+    public AgentProcess withExistingCluster() {
+        arguments.removeIf(argument -> argument.startsWith("--initial-"));
+        return this;
+    }
+
+    /** The arguments that match a regular expression. */
+    public List<String> arguments(String pattern) {
+        return arguments.stream().filter(argument -> argument.matches(pattern)).toList();
+    }
+
+    /** Uses another build from the next start on. */
+    public void setJar(Path file) {
+        jar = file.toString();
+    }
+
+    /**
+     * Starts the agent through another program, with additional variables.
+     *
+     * @param program command line to prepend; the program must exec the rest
+     * @param variables environment variables to add
+     */
+    public AgentProcess under(List<String> program, Map<String, String> variables) {
+        wrapper = List.copyOf(program);
+        environment = Map.copyOf(variables);
+        return this;
+    }
+
+    public void start() {
+        List<String> command = new ArrayList<>(wrapper);
+        // Three processors give an agent two event loops on every machine.
+        command.addAll(List.of(JAVA, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:ActiveProcessorCount=3"));
+        command.addAll(jvm);
+        command.addAll(List.of("-jar", jar, "agent"));
+        command.addAll(arguments);
+        try {
+            ProcessBuilder builder = new ProcessBuilder(command)
+                    .redirectErrorStream(true)
+                    .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
+            builder.environment().putAll(environment);
+            process = builder.start();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Sends SIGKILL, so that nothing is flushed and no peer is notified. */
+    public void kill() {
+        if (process != null) {
+            process.destroyForcibly();
+            awaitExit();
+        }
+    }
+
+    /** Sends a signal by name, e.g. STOP to pause the process and CONT to resume it. */
+    public void signal(String signal) {
+        if (process == null) {
+            throw new IllegalStateException(name + " is not running");
+        }
+        try {
+            Process kill = new ProcessBuilder("kill", "-" + signal, Long.toString(process.pid()))
+                    .inheritIO()
+                    .start();
+            if (kill.waitFor() != 0) {
+                throw new IllegalStateException(name + " could not be sent SIG" + signal);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** Sends SIGTERM and returns the exit code. */
+    public int terminate() {
+        if (process == null) {
+            throw new IllegalStateException(name + " is not running");
+        }
+        process.destroy();
+        return awaitExit();
+    }
+
+    /** Waits for the process to exit. */
+    public int awaitExit() {
+        try {
+            if (process == null || !process.waitFor(60, TimeUnit.SECONDS)) {
+                throw new IllegalStateException(name + " does not exit; its log: " + log());
+            }
+            return process.exitValue();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException(e);
+        }
+    }
+
+    public long pid() {
+        if (process == null) {
+            throw new IllegalStateException(name + " is not running");
+        }
+        return process.pid();
+    }
+
+    public boolean alive() {
+        return process != null && process.isAlive();
+    }
+
+    /** The complete log. */
+    public String log() {
+        try {
+            return Files.exists(log) ? Files.readString(log) : "";
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public String toString() {
+        return name;
+    }
+
+    @Override
+    public void close() {
+        if (alive()) {
+            kill();
+        }
+    }
+
+    /** The result of a command. The output includes standard error. */
+    public record Result(int exitCode, String output) {}
+
+    /** Runs a command of any build. */
+    public static Result command(Path jar, String... words) throws IOException, InterruptedException {
+        List<String> line =
+                new ArrayList<>(List.of(JAVA, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-jar", jar.toString()));
+        line.addAll(List.of(words));
+        Process command = new ProcessBuilder(line).redirectErrorStream(true).start();
+        String output = new String(command.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        return new Result(command.waitFor(), output);
+    }
+
+    /** The jar of this build. */
+    public static Path currentJar() {
+        return Path.of(System.getProperty("rollcall.jar"));
+    }
+
+    /** Command line of this build, to which a command is added. */
+    public static List<String> rollcall() {
+        return List.of(JAVA, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-jar", System.getProperty("rollcall.jar"));
+    }
+}

@@ -1,0 +1,186 @@
+package dev.rollcall.agent.process.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+
+import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.client.Program;
+import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.process.LiveCluster;
+import dev.rollcall.agent.process.LiveCluster.Node;
+import dev.rollcall.agent.process.LongTest;
+import dev.rollcall.agent.process.RealEtcd;
+import dev.rollcall.agent.process.TestCluster;
+import dev.rollcall.agent.store.StoreIds;
+import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.Records;
+import dev.rollcall.registry.model.Status;
+import io.vertx.core.Vertx;
+import io.vertx.core.json.JsonObject;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests a client agent whose store is restored, forced to continue, or founded again at one of its addresses. */
+@LongTest(seconds = 40)
+class AnotherStoreIT {
+    private final Vertx vertx = Vertx.vertx();
+    private final HttpClient http =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final String agentUrl = "http://127.0.0.1:" + TestCluster.ports(1).get(0);
+    private final List<AgentProcess> agents = new ArrayList<>();
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    Path directory;
+
+    @AfterEach
+    void close() {
+        agents.forEach(AgentProcess::close);
+        Await.value(vertx.close());
+    }
+
+    @Test
+    void pausedAgentListsContentOfRestoredStore() throws Exception {
+        try (LiveCluster cluster = new LiveCluster(directory).start("n1")) {
+            Node n1 = cluster.node("n1");
+            AgentProcess agent = startAgent(n1.client);
+            String saved = directory.resolve("saved.db").toString();
+            rollcall("snapshot", "save", saved, "--endpoints", n1.client);
+            register(n1.client, "a", 5);
+            awaitInstances("a", 5);
+
+            agent.signal("STOP");
+            n1.process.kill();
+            n1.wipe();
+            rollcall(
+                    "snapshot",
+                    "restore",
+                    saved,
+                    "--name=n1",
+                    "--data-dir=" + n1.data,
+                    "--initial-cluster=n1=" + n1.peer,
+                    "--initial-advertise-peer-urls=" + n1.peer);
+            cluster.start("n1");
+            register(n1.client, "b", 20);
+            agent.signal("CONT");
+            awaitInstances("b", 20);
+            assertEquals(0, instances("a"));
+        }
+    }
+
+    /** An etcd that is founded or restored with the same flags has the same ids. */
+    @Test
+    void pausedAgentListsContentOfAnotherEtcd() throws Exception {
+        Program.assume(System.getProperty("etcd.binary", "etcd"));
+        List<Integer> ports = RealEtcd.ports();
+        String url = "http://127.0.0.1:" + ports.get(0);
+        AgentProcess agent = startAgent(url);
+        try (RealEtcd etcd = new RealEtcd(ports, RealEtcd.flags(directory.resolve("first"), ports))) {
+            register("127.0.0.1:" + etcd.port(), "a", 5);
+            awaitInstances("a", 5);
+            agent.signal("STOP");
+        }
+        try (RealEtcd etcd = new RealEtcd(ports, RealEtcd.flags(directory.resolve("second"), ports))) {
+            register("127.0.0.1:" + etcd.port(), "b", 20);
+            agent.signal("CONT");
+            awaitInstances("b", 20);
+            assertEquals(0, instances("a"));
+        }
+    }
+
+    @Test
+    void agentIgnoresFounderThatStartsAgainEmpty() throws Exception {
+        try (LiveCluster cluster = new LiveCluster(directory).start("n1")) {
+            Node n1 = cluster.node("n1");
+            Node n2 = cluster.node("n2");
+            register(n1.client, "a", 2);
+            long founded = storeId(cluster, n1);
+            cluster.add(n2, false, n1);
+            n2.start("existing", List.of(n1, n2));
+            cluster.awaitServing(n2);
+            cluster.remove(cluster.id(n1, n2), n2);
+            n1.process.awaitExit();
+            n1.wipe();
+            cluster.start("n1");
+
+            AgentProcess agent = startAgent(n1.client + "," + n2.client);
+            Await.until(
+                    "the agent reports two stores", () -> agent.log().contains("--join names two different stores"));
+            awaitInstances("a", 2);
+            assertEquals(founded, storeId(cluster, n2));
+            assertNotEquals(founded, storeId(cluster, n1));
+
+            n2.process.kill();
+            Await.until("the agent refuses n1", () -> get("/v1/members").body().contains("belongs to another store"));
+            assertEquals(2, instances("a"));
+
+            n2.flags = List.of("--force-new-cluster");
+            n2.start("existing", List.of(n1, n2));
+            register(n2.client, "b", 1);
+            awaitInstances("b", 1);
+            assertNotEquals(founded, storeId(cluster, n2));
+            assertEquals(1, cluster.status(n1).getHeader().getRevision(), "the agent has written nothing to n1");
+        }
+    }
+
+    private AgentProcess startAgent(String join) {
+        AgentProcess agent = new AgentProcess(
+                "agent",
+                directory,
+                List.of(
+                        "--name=agent",
+                        "--data-dir=" + directory.resolve("agent"),
+                        "--listen-client-urls=" + agentUrl,
+                        "--advertise-client-urls=" + agentUrl,
+                        "--join=" + join));
+        agents.add(agent);
+        agent.start();
+        return agent;
+    }
+
+    private static long storeId(LiveCluster cluster, Node node) {
+        return StoreIds.of(cluster.status(node).getHeader());
+    }
+
+    private void register(String endpoint, String service, int count) {
+        EtcdClient store = EtcdClient.connect(vertx, endpoint);
+        Await.until("the store responds", () -> store.get("k").otherwiseEmpty().await() != null);
+        for (int i = 0; i < count; i++) {
+            String value = Records.value(Records.instance(service, service + i, Status.PASSING));
+            Await.value(store.put(Records.key(service, service + i), value));
+        }
+        Await.value(store.close());
+    }
+
+    private void awaitInstances(String service, int count) {
+        Await.until(count + " instances of " + service, () -> instances(service) == count);
+    }
+
+    private int instances(String service) throws Exception {
+        return new JsonObject(get("/v1/services/" + service).body())
+                .getJsonArray("endpoints")
+                .size();
+    }
+
+    private HttpResponse<String> get(String path) throws Exception {
+        return http.send(
+                HttpRequest.newBuilder(URI.create(agentUrl + path))
+                        .timeout(Duration.ofSeconds(20))
+                        .build(),
+                HttpResponse.BodyHandlers.ofString());
+    }
+
+    private static void rollcall(String... words) throws Exception {
+        AgentProcess.Result result = AgentProcess.command(AgentProcess.currentJar(), words);
+        assertEquals(0, result.exitCode(), result.output());
+    }
+}

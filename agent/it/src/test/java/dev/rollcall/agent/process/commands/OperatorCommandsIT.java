@@ -1,0 +1,97 @@
+package dev.rollcall.agent.process.commands;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.agent.cli.Commands;
+import dev.rollcall.agent.process.AgentMonitor;
+import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.process.TestCluster;
+import dev.rollcall.registry.fixture.Await;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the commands of {@code docs/commands.md} at a voter, for an external instance and one of a client agent. */
+class OperatorCommandsIT {
+    private String endpoint = "";
+
+    @Test
+    void changesInstancesOfOtherAgents(@TempDir Path directory) throws Exception {
+        int clientPort = TestCluster.ports(1).get(0);
+        try (AgentProcess voter = AgentProcess.singleVoter("n1", directory).withArguments("--drain-delay=0s");
+                AgentProcess client = new AgentProcess(
+                        "c1",
+                        directory,
+                        List.of(
+                                "--name=c1",
+                                "--join=127.0.0.1:" + voter.clientPort(),
+                                "--data-dir=" + directory.resolve("c1"),
+                                "--listen-client-urls=http://127.0.0.1:" + clientPort,
+                                "--service=web",
+                                "--service-id=web-1",
+                                "--service-port=" + voter.clientPort()))) {
+            voter.start();
+            client.start();
+            endpoint = "127.0.0.1:" + voter.clientPort();
+            new AgentMonitor(voter.clientPort()).awaitReady();
+
+            Await.until(
+                    "the voter has its list",
+                    () -> new AgentMonitor(voter.clientPort())
+                                    .get("/v1/services/web")
+                                    .statusCode()
+                            == 200);
+            ByteArrayOutputStream watched = new ByteArrayOutputStream();
+            Thread watch = new Thread(() -> run("instances web --watch", watched));
+            watch.start();
+            try {
+                Await.until("web passes", () -> watched.toString(UTF_8).contains("passing"));
+                assertPrints(
+                        "drain web/web-1 --reason disk --for 2h --wait",
+                        "web-1: draining; set at agent n1 on .*, until .*: disk");
+                Await.until(
+                        "the table shows the drain",
+                        () -> watched.toString(UTF_8).contains(": disk"));
+            } finally {
+                watch.interrupt();
+                watch.join();
+            }
+            assertPrints(
+                    "set web web-1 --weight 5 --tag canary --reason trial", "web-1: weight 5, tags canary; .*: trial");
+            assertPrints("drain web --id web-1 --undo --reason done", "web-1 .* passing .* 5 +canary");
+            assertFalse(output("set web/web-1 --reset --reason done").contains("canary"));
+            assertPrints("checks web", "web-1: check .* is passing");
+            Await.until("c1 is listed", () -> output("agents").matches("(?s).*\nc1 .* client .* alive .* web\n.*"));
+
+            assertPrints("register db --address 127.0.0.1 --port 5432 --id db-1", "db/db-1 is registered, .*");
+            Await.until("db is listed", () -> output("services").contains("\ndb "));
+            assertPrints("instances db", "db-1 +127.0.0.1:5432 .* yes");
+            new AgentMonitor(clientPort).get("/v1/services/db");
+            Await.until("c1 uses db", () -> output("consumers db").contains("\nc1 "));
+            assertPrints("deregister db", "db/db-1 is deregistered");
+        }
+    }
+
+    private void assertPrints(String command, String linePattern) {
+        String output = output(command);
+        assertTrue(output.lines().anyMatch(line -> line.matches(linePattern)), output);
+    }
+
+    private String output(String command) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        assertEquals(0, run(command, bytes), () -> bytes.toString(UTF_8));
+        return bytes.toString(UTF_8);
+    }
+
+    private int run(String command, ByteArrayOutputStream bytes) {
+        PrintStream out = new PrintStream(bytes, true, UTF_8);
+        return Commands.run(List.of(command.split(" ", -1)), Map.of("ROLLCALL_ENDPOINTS", endpoint), out, out);
+    }
+}

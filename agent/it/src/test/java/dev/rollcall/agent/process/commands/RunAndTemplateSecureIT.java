@@ -1,0 +1,85 @@
+package dev.rollcall.agent.process.commands;
+
+import static dev.rollcall.agent.process.RunningCommand.read;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.agent.cli.Commands;
+import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.process.LongTest;
+import dev.rollcall.agent.process.RunningCommand;
+import dev.rollcall.registry.fixture.Await;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests {@code rollcall run} and {@code rollcall template} with TLS and a login, which a restart of the member ends. */
+@LongTest(seconds = 20)
+class RunAndTemplateSecureIT {
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    Path directory;
+
+    @Test
+    void bothLogInAgainAfterARestart() throws Exception {
+        Path certs = directory.resolve("certs");
+        assertEquals(0, command("certs", "init", "--hosts=127.0.0.1", "--directory=" + certs));
+        try (AgentProcess agent = AgentProcess.singleVoter("secure", directory)) {
+            int port = agent.clientPort();
+            String url = "https://127.0.0.1:" + port;
+            agent.withArguments(
+                            "--listen-client-urls=" + url,
+                            "--advertise-client-urls=" + url,
+                            "--cert-file=" + certs.resolve("server.crt"),
+                            "--key-file=" + certs.resolve("server.key"),
+                            "--anonymous-hosts=none",
+                            "--require-read-permission")
+                    .start();
+            Await.until("the agent is ready", () -> agent.log().contains("ready to serve"));
+            String endpoints = "--endpoints=" + url;
+            String ca = "--cacert=" + certs.resolve("ca.crt");
+            String passwords = "--directory=" + directory;
+            assertEquals(0, command("auth", "init", endpoints, ca, passwords));
+            assertEquals(0, command("auth", "grant-service", "web", endpoints, ca, passwords));
+            Files.writeString(directory.resolve("t.ftl"), "${service('web')?size}");
+            Path out = directory.resolve("out");
+
+            try (RunningCommand template = asWeb("template", url, "t.ftl --to=out --empty-delay=0");
+                    RunningCommand refused = asWeb("run", url, "--service=db --service-port=1 -- cat");
+                    // The check of the port reaches the agent.
+                    RunningCommand run = asWeb(
+                            "run",
+                            url,
+                            "--service=web --service-address=127.0.0.1 --service-port=" + port
+                                    + " --drain-delay=0 -- cat")) {
+                assertEquals(1, refused.exitCode());
+                assertTrue(refused.err().contains("403"), refused::err);
+                Await.until("the file has the instance", () -> read(out).equals("1"));
+
+                agent.kill();
+                Await.until("a heartbeat fails", () -> run.err().contains("cannot renew"));
+                agent.start();
+                Await.until("a heartbeat succeeds", () -> run.err().contains("again\n"));
+                Await.until("the list is current", () -> template.err().contains("current again"));
+
+                run.signal("TERM");
+                assertEquals(128 + 15, run.exitCode());
+                Await.until("the file has no instance", () -> read(out).equals("0"));
+            }
+        }
+    }
+
+    private RunningCommand asWeb(String command, String url, String rest) throws IOException {
+        String line =
+                command + " --endpoints=" + url + " --cacert=certs/ca.crt --user=web --password-file=web.password ";
+        return new RunningCommand(directory, List.of((line + rest).split(" ")));
+    }
+
+    private static int command(String... words) {
+        return Commands.run(List.of(words), Map.of(), System.out, System.err);
+    }
+}

@@ -1,0 +1,146 @@
+package dev.rollcall.agent.process.commands;
+
+import static dev.rollcall.agent.process.RunningCommand.read;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.sun.net.httpserver.HttpServer;
+import dev.rollcall.agent.client.Program;
+import dev.rollcall.agent.process.AgentMonitor;
+import dev.rollcall.agent.process.DnsAgent;
+import dev.rollcall.agent.process.RunningCommand;
+import dev.rollcall.agent.process.TestCluster;
+import dev.rollcall.registry.fixture.Await;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests {@code rollcall template} with an agent, and the example with nginx. */
+class TemplateIT {
+    private static final Path EXAMPLE = Path.of("../../sidecar-examples/nginx").toAbsolutePath();
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    Path directory;
+
+    @SuppressWarnings("NullAway.Init")
+    private DnsAgent agent;
+
+    @BeforeEach
+    void start() {
+        agent = new DnsAgent(directory, Map.of());
+    }
+
+    @AfterEach
+    void stop() {
+        agent.close();
+    }
+
+    @Test
+    void nginxFollowsInstances() throws Exception {
+        Program.assume("nginx");
+        int port = TestCluster.ports(1).get(0);
+        Files.writeString(
+                directory.resolve("nginx.conf"),
+                Files.readString(EXAMPLE.resolve("nginx.conf")).replace("127.0.0.1:8000", "127.0.0.1:" + port));
+        String source = EXAMPLE.resolve("upstreams.conf.ftl").toString();
+        try (RunningCommand once = template(source, "--to=upstreams.conf", "--once")) {
+            assertEquals(0, once.exitCode(), once::err);
+        }
+        HttpServer one = serve(201);
+        HttpServer two = serve(202);
+        try (Program nginx =
+                        Program.start(List.of("nginx", "-p", "" + directory, "-c", "nginx.conf", "-g", "daemon off;"));
+                RunningCommand follow = template(
+                        source, "--to=upstreams.conf", "--exec", "nginx -p \"$PWD\" -c nginx.conf -s reload")) {
+            try {
+                Await.until("nginx has no servers", () -> statuses(port).equals(Set.of(502)));
+                agent.put("web", "w1", "127.0.0.1", one.getAddress().getPort());
+                agent.put("web", "w2", "127.0.0.1", two.getAddress().getPort());
+                Await.until("both servers get requests", () -> statuses(port).equals(Set.of(201, 202)));
+                agent.delete("web", "w1");
+                Await.until("one server gets requests", () -> statuses(port).equals(Set.of(202)));
+                follow.signal("TERM");
+                assertEquals(0, follow.exitCode(), follow::err);
+            } finally {
+                // Its workers would outlive SIGKILL.
+                ProcessHandle.of(nginx.pid()).ifPresent(master -> {
+                    master.destroy();
+                    master.onExit().join();
+                });
+            }
+        } finally {
+            one.stop(0);
+            two.stop(0);
+        }
+    }
+
+    @Test
+    void keepsTheFileThroughOutagesAndErrors() throws Exception {
+        Path source = Files.writeString(
+                directory.resolve("t.ftl"),
+                "<#list services() as s>${s}=<#list service(s) as i>${i.tags[0]};</#list></#list>\n");
+        Path out = directory.resolve("out");
+        Path log = directory.resolve("log");
+        agent.put("a", "a1", "10.0.0.1", 80, "x y");
+
+        try (RunningCommand follow = template("t.ftl", "--to=out", "--exec", "test -e ready && cat out >> log")) {
+            Await.until("the failure is reported", () -> follow.err().contains("failed with exit code 1"));
+            Files.createFile(directory.resolve("ready"));
+            Await.until("the command is repeated", () -> read(log).equals("a=x%20y;\n"));
+
+            agent.process().kill();
+            Await.until("the outage is reported", () -> follow.err().contains("no current list"));
+            try (RunningCommand once = template("t.ftl", "--to=out", "--once")) {
+                assertEquals(1, once.exitCode());
+                assertTrue(once.err().contains("no agent responds"), once::err);
+            }
+            agent.process().start();
+            Await.until("the outage ends", () -> follow.err().contains("current again"));
+
+            agent.put("b", "b1", "10.0.0.2", 80);
+            Await.until("the error is reported", () -> follow.err().contains("t.ftl:1: "));
+            assertEquals("a=x%20y;\n", read(out));
+
+            Files.writeString(source, "${services()?size}\n");
+            follow.signal("HUP");
+            Await.until(
+                    "the command has run once for each text", () -> read(log).equals("a=x%20y;\n2\n"));
+        }
+    }
+
+    private RunningCommand template(String... words) throws IOException {
+        List<String> line = new ArrayList<>(List.of("template", "--endpoints=127.0.0.1:" + agent.clientPort()));
+        line.addAll(List.of(words));
+        return new RunningCommand(directory, line);
+    }
+
+    private static Set<Integer> statuses(int port) throws IOException, InterruptedException {
+        Set<Integer> statuses = new TreeSet<>();
+        for (int i = 0; i < 6; i++) {
+            statuses.add(new AgentMonitor(port).get("/").statusCode());
+        }
+        return statuses;
+    }
+
+    private static HttpServer serve(int status) throws IOException {
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.createContext("/", exchange -> {
+            exchange.sendResponseHeaders(status, -1);
+            exchange.close();
+        });
+        server.start();
+        return server;
+    }
+}

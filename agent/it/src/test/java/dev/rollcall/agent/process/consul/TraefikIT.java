@@ -1,0 +1,135 @@
+package dev.rollcall.agent.process.consul;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.sun.net.httpserver.HttpServer;
+import dev.rollcall.agent.cli.Commands;
+import dev.rollcall.agent.client.Program;
+import dev.rollcall.agent.process.AgentMonitor;
+import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.process.LongTest;
+import dev.rollcall.agent.process.TestCluster;
+import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.resolver.RegistrationOptions;
+import dev.rollcall.registry.resolver.RollcallClient;
+import dev.rollcall.registry.resolver.RollcallOptions;
+import dev.rollcall.registry.resolver.ServiceRegistration;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs Traefik with the configuration of the example, which has no retries. Only ports are replaced. */
+@LongTest(seconds = 20)
+class TraefikIT {
+    private static final String TAG = "traefik.enable=true";
+
+    private final List<HttpServer> servers = new ArrayList<>();
+    private final AgentMonitor gateway = new AgentMonitor(TestCluster.ports(1).get(0));
+    private final AtomicBoolean sending = new AtomicBoolean(true);
+
+    @AfterEach
+    void stop() {
+        sending.set(false);
+        servers.forEach(server -> server.stop(0));
+    }
+
+    @Test
+    void drainsFailNoRequest(@TempDir Path directory) throws Exception {
+        Program.assume("traefik");
+        HttpServer one = serve("one");
+        HttpServer two = serve("two");
+        HttpServer three = serve("three");
+        try (AgentProcess agent = AgentProcess.singleVoter("n1", directory)) {
+            agent.withArguments(
+                            "--service=web",
+                            "--service-id=one",
+                            "--service-tag=" + TAG,
+                            "--service-port=" + one.getAddress().getPort())
+                    .start();
+            new AgentMonitor(agent.clientPort()).awaitReady();
+            String address = "127.0.0.1:" + agent.clientPort();
+            String config = Files.readString(Path.of("../../sidecar-examples/traefik/traefik.yml"))
+                    .replace("127.0.0.1:8000", "127.0.0.1:" + gateway.port())
+                    .replace("127.0.0.1:2379", address);
+            Path file = Files.writeString(directory.resolve("traefik.yml"), config);
+            try (Program traefik = Program.start(List.of("traefik", "--configFile=" + file));
+                    RollcallClient client = RollcallClient.create(RollcallOptions.of(address))) {
+                ServiceRegistration second = client.register(instance(two));
+                awaitResponses("one", "two");
+                FutureTask<Set<String>> load = new FutureTask<>(this::sendUntilStopped);
+                new Thread(load).start();
+
+                List<String> drain = List.of("drain", "web/one", "--wait", "--endpoints=" + address);
+                assertEquals(0, Commands.run(drain, Map.of(), System.out, System.err));
+                one.stop(0);
+                awaitResponses("two");
+
+                client.register(instance(three).withDrainDelay(Duration.ZERO));
+                awaitResponses("two", "three");
+                second.close();
+                two.stop(0);
+                awaitResponses("three");
+
+                sending.set(false);
+                assertEquals(Set.of("one", "two", "three"), load.get());
+                traefik.signal("TERM");
+            }
+        }
+    }
+
+    private static RegistrationOptions instance(HttpServer server) {
+        return RegistrationOptions.of("web", server.getAddress().getPort()).withTags(TAG);
+    }
+
+    private Set<String> sendUntilStopped() throws IOException, InterruptedException {
+        Set<String> responses = new TreeSet<>();
+        while (sending.get()) {
+            responses.add(request());
+        }
+        return responses;
+    }
+
+    private void awaitResponses(String... expected) {
+        Await.until("only " + List.of(expected) + " respond", () -> {
+            Set<String> responses = new TreeSet<>();
+            for (int i = 0; i < 8; i++) {
+                responses.add(request());
+            }
+            return responses.equals(Set.of(expected));
+        });
+    }
+
+    /** Returns the name of the server, or the error of the gateway. */
+    private String request() throws IOException, InterruptedException {
+        HttpResponse<String> response = gateway.get("/web/");
+        return response.statusCode() == 200 ? response.body() : "status " + response.statusCode();
+    }
+
+    private HttpServer serve(String name) throws IOException {
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        byte[] body = name.getBytes(StandardCharsets.UTF_8);
+        server.createContext("/", exchange -> {
+            exchange.sendResponseHeaders(200, body.length);
+            exchange.getResponseBody().write(body);
+            exchange.close();
+        });
+        server.start();
+        servers.add(server);
+        return server;
+    }
+}

@@ -1,0 +1,162 @@
+package dev.rollcall.agent.process.discovery;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.sun.net.httpserver.HttpServer;
+import dev.rollcall.agent.client.Program;
+import dev.rollcall.agent.process.AgentMonitor;
+import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.process.DnsAgent;
+import dev.rollcall.agent.process.LongTest;
+import dev.rollcall.agent.process.TestCluster;
+import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.resolver.RollcallOptions;
+import dev.rollcall.registry.resolver.RollcallResolver;
+import dev.rollcall.registry.resolver.ServiceAddress;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientResponse;
+import io.vertx.core.http.RequestOptions;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Three agents hang for longer than their TTL while their services run. */
+@LongTest(seconds = 15)
+class MassLossIT {
+    private static final int INSTANCES = 3;
+    private static final String LIST = "/v1/services/orders";
+
+    private final Vertx vertx = Vertx.vertx();
+    private final List<HttpServer> services = new ArrayList<>();
+    private final List<AgentProcess> sidecars = new ArrayList<>();
+
+    @SuppressWarnings("NullAway.Init")
+    private DnsAgent voter;
+
+    @SuppressWarnings("NullAway.Init")
+    private AgentProcess gatewayAgent;
+
+    @SuppressWarnings("NullAway.Init")
+    private AgentMonitor gatewayMonitor;
+
+    @BeforeEach
+    void start(@TempDir Path directory) throws IOException {
+        Program.assume("dig");
+        voter = new DnsAgent(directory, Map.of());
+        List<Integer> ports = TestCluster.ports(INSTANCES + 1);
+        for (int i = 0; i < INSTANCES; i++) {
+            HttpServer service = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+            service.createContext("/", exchange -> {
+                exchange.sendResponseHeaders(200, -1);
+                exchange.close();
+            });
+            service.start();
+            services.add(service);
+            sidecars.add(client(
+                    directory,
+                    "sidecar" + i,
+                    ports.get(i),
+                    "--service=orders",
+                    "--service-id=orders-" + i,
+                    "--service-port=" + service.getAddress().getPort(),
+                    "--ttl=2s"));
+        }
+        gatewayAgent = client(directory, "gateway", ports.get(INSTANCES));
+        gatewayMonitor = new AgentMonitor(ports.get(INSTANCES));
+        awaitEndpoints(INSTANCES);
+    }
+
+    private AgentProcess client(Path directory, String name, int port, String... flags) {
+        List<String> arguments = new ArrayList<>(List.of(
+                "--name=" + name,
+                "--join=127.0.0.1:" + voter.clientPort(),
+                "--listen-client-urls=http://127.0.0.1:" + port));
+        arguments.addAll(List.of(flags));
+        AgentProcess agent = new AgentProcess(name, directory, arguments);
+        agent.start();
+        return agent;
+    }
+
+    @AfterEach
+    void stop() {
+        sidecars.forEach(AgentProcess::close);
+        gatewayAgent.close();
+        voter.close();
+        services.forEach(service -> service.stop(0));
+        Await.value(vertx.close());
+    }
+
+    @Test
+    void keepsRunningInstancesInAllLists() throws Exception {
+        RollcallResolver resolver =
+                RollcallResolver.create(vertx, RollcallOptions.of("127.0.0.1:" + gatewayMonitor.port()));
+        HttpClient gateway = resolver.httpClientBuilder().build();
+        assertEquals(200, request(gateway));
+
+        sidecars.forEach(sidecar -> sidecar.signal("STOP"));
+        Await.until("all leases have expired", () -> gatewayMonitor.metric("rollcall_suspect_instances") == INSTANCES);
+        assertEquals(1, gatewayMonitor.metric("rollcall_protected_services"));
+        JsonObject list = new JsonObject(gatewayMonitor.get(LIST).body());
+        assertEquals(INSTANCES, list.getJsonArray("endpoints").size(), list::encode);
+        assertEquals("suspect", list.getJsonArray("endpoints").getJsonObject(0).getString("status"));
+        assertEquals(true, list.getBoolean("protected"));
+        assertEquals(
+                INSTANCES,
+                voter.dig("+short", "orders.service.rollcall", "SRV").lines().count());
+        for (int i = 0; i < 2 * INSTANCES; i++) {
+            assertEquals(200, request(gateway));
+        }
+        Await.until(
+                "a warning that tells what to do",
+                () -> gatewayAgent
+                        .log()
+                        .contains(
+                                "orders: 3 of 3 instances lost their lease within 10 s; keeping them as suspect for up to 10m;"
+                                        + " if they are really gone: rollcall services confirm orders"));
+
+        gatewayAgent.close();
+        gatewayAgent.start();
+        awaitEndpoints(INSTANCES);
+
+        services.get(0).stop(0);
+        awaitEndpoints(INSTANCES - 1);
+        sidecars.get(1).signal("CONT");
+        Await.until("a resumed agent registers again", () -> gatewayMonitor.metric("rollcall_suspect_instances") == 1);
+        awaitEndpoints(INSTANCES - 1);
+
+        List<String> confirm = new ArrayList<>(AgentProcess.rollcall());
+        confirm.addAll(List.of("services", "confirm", "orders", "--endpoints=127.0.0.1:" + voter.clientPort()));
+        assertEquals("orders: 1 suspect instances removed\n", Program.run(0, confirm));
+        awaitEndpoints(1);
+        assertEquals(0, gatewayMonitor.metric("rollcall_protected_services"));
+    }
+
+    private static int request(HttpClient gateway) {
+        return Await.value(gateway.request(new RequestOptions()
+                        .setServer(ServiceAddress.of("orders"))
+                        .setURI("/"))
+                .compose(request -> request.send().map(HttpClientResponse::statusCode)));
+    }
+
+    /** Waits until both agents without a service list this number of endpoints. */
+    private void awaitEndpoints(int count) {
+        for (AgentMonitor agent : List.of(new AgentMonitor(voter.clientPort()), gatewayMonitor)) {
+            Await.until(
+                    count + " endpoints",
+                    () -> new JsonObject(agent.get(LIST).body())
+                                    .getJsonArray("endpoints")
+                                    .size()
+                            == count);
+        }
+    }
+}

@@ -1,0 +1,291 @@
+package dev.rollcall.agent.process.discovery;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import com.sun.net.httpserver.HttpServer;
+import dev.rollcall.agent.member.autopilot.AgentOffer;
+import dev.rollcall.agent.process.AgentMonitor;
+import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.process.Callers;
+import dev.rollcall.agent.process.DnsAgent;
+import dev.rollcall.agent.process.LongTest;
+import dev.rollcall.agent.process.TestCluster;
+import dev.rollcall.registry.fixture.Await;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Opens the web page of an agent in a browser. Skipped if Chromium is not installed. */
+@LongTest(seconds = 60)
+class WebPageIT {
+    /** Would be bold, and not visible as text, if the page used it as HTML. */
+    private static final String MARKUP = "<b>7</b>";
+
+    private final List<Integer> ports = TestCluster.ports(3);
+
+    @SuppressWarnings("NullAway.Init")
+    private HttpServer service;
+
+    @BeforeEach
+    void startService() throws IOException {
+        Browser.assume();
+        service = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        service.start();
+    }
+
+    @AfterEach
+    void stopService() {
+        if (service != null) {
+            service.stop(0);
+        }
+    }
+
+    @Test
+    void showsInstancesThatLeaveAndLostConnections(@TempDir Path directory) throws Exception {
+        String address = "http://127.0.0.1:" + ports.get(0);
+        String peer = "http://127.0.0.1:" + ports.get(1);
+        try (AgentProcess voter = agent(
+                        directory,
+                        "n1",
+                        address,
+                        "--initial-cluster=n1=" + peer,
+                        "--data-dir=" + directory.resolve("n1"),
+                        "--voters=3",
+                        "--service-meta=build=" + MARKUP);
+                AgentProcess sidecar =
+                        agent(directory, "n2", "http://127.0.0.1:" + ports.get(2), "--join=127.0.0.1:" + ports.get(0));
+                Browser browser = new Browser()) {
+            voter.start();
+            new AgentMonitor(ports.get(0)).awaitReady();
+            browser.open(address);
+            awaitText(browser, "1 of 1 instance passing");
+            sidecar.start();
+            awaitText(browser, "2 of 2 instances passing");
+
+            browser.type("//input[@type='search']", "we");
+            browser.click("//a[.='web']");
+            awaitText(browser, "2 of 2 passing");
+            awaitText(browser, MARKUP);
+            browser.click("//button[.='Drain']");
+            submit(browser, "Drain");
+            awaitText(browser, "1 of 2 passing");
+            JsonObject endpoints = new JsonObject(
+                    new AgentMonitor(ports.get(0)).get("/v1/services/web").body());
+            assertEquals(
+                    "web-n2",
+                    endpoints.getJsonArray("endpoints").getJsonObject(0).getString("id"));
+
+            sidecar.terminate();
+            awaitText(browser, "0 of 1 passing");
+            awaitText(browser, "deregistered");
+            assertEquals(
+                    0,
+                    browser.run("return performance.getEntriesByType('resource')"
+                            + ".filter(file => !file.name.startsWith(location.origin)).length"));
+
+            browser.open(address + "/ui/#/members");
+            awaitText(browser, "Leader");
+            offerVoter(address, "n1", "http://127.0.0.1:1");
+            awaitText(
+                    browser, "Autopilot: two agents have the name n1: change --name of the one at http://127.0.0.1:1");
+            browser.open(address + "/ui/#/keys/rollcall%2Finstances");
+            awaitText(browser, "instances/");
+            browser.click("//a[span='instances/']");
+            awaitText(browser, "web/");
+            browser.click("//a[span='web/']");
+            awaitText(browser, "web-n1");
+            browser.click("//button[span='web-n1']");
+            awaitText(browser, "\"status\": \"draining\"");
+            assertFalse(browser.text().contains("Edit"), "keys are read-only without --ui-writes");
+            put(address, "text/a\u009b\u202eb", "");
+            browser.open(address + "/ui/#/keys/text/");
+            awaitText(browser, "a\\u009b\\u202eb");
+
+            voter.kill();
+            awaitText(browser, "Not connected");
+            voter.start();
+            awaitText(browser, "Live");
+        }
+    }
+
+    @Test
+    void findsAndChangesTheInstanceOfAnotherAgent(@TempDir Path directory) throws Exception {
+        String address = "http://127.0.0.1:" + ports.get(0);
+        String page = "http://127.0.0.1:" + ports.get(2);
+        try (AgentProcess voter = agent(
+                        directory,
+                        "n1",
+                        address,
+                        "--initial-cluster=n1=http://127.0.0.1:" + ports.get(1),
+                        "--data-dir=" + directory.resolve("n1"),
+                        "--service-tag=canary",
+                        "--check=" + address + "/version");
+                AgentProcess sidecar =
+                        agent(directory, "n2", page, "--join=127.0.0.1:" + ports.get(0), "--hold-used-only");
+                Browser browser = new Browser()) {
+            voter.start();
+            new AgentMonitor(ports.get(0)).awaitReady();
+            sidecar.start();
+            new AgentMonitor(ports.get(2)).awaitReady();
+            JsonObject cart = DnsAgent.instance("cart", "c1", "10.0.0.1", 80).put("status", "warning");
+            put(address, "rollcall/instances/cart/c1", cart.encode());
+            put(address, "config/web/limit", "10");
+            browser.open(page);
+            awaitText(browser, "2 of 3 instances passing");
+            assertEquals(
+                    "warning",
+                    browser.run(
+                            "return [...document.querySelector('.bar').children].map(part => part.className).join()"));
+
+            browser.type("//input[@type='search']", "CANAR");
+            awaitText(browser, "1 instance found");
+            assertFalse(browser.text().contains("cart"));
+            browser.click("//a[.='web']");
+            awaitText(browser, "2 of 2 passing");
+            browser.click("//button[.='Fetch check output']");
+            awaitText(browser, "HTTP 200");
+
+            browser.click("//button[.='Drain']");
+            browser.type("//input[@name='reason']", MARKUP);
+            browser.type("//input[@name='for']", "2");
+            browser.click("//dialog//button[.='Drain']");
+            Await.until(
+                    "the duration is refused",
+                    () -> Boolean.TRUE.equals(browser.run("return !!document.querySelector('dialog .problem')")));
+            browser.type("//input[@name='for']", "h");
+            submit(browser, "Drain");
+            awaitText(browser, "drained – " + MARKUP);
+            awaitText(browser, "until");
+            browser.click("//button[.='Weight and tags']");
+            browser.type("//input[@name='weight']", "250");
+            browser.type("//textarea", "\nblue");
+            submit(browser, "Change");
+            awaitText(browser, "weight 250 · tags canary, blue");
+            browser.click("//button[.='Return to traffic']");
+            submit(browser, "Return to traffic");
+            Await.until("the drain has ended", () -> !browser.text().contains("drained"));
+            awaitText(browser, "weight 250");
+            browser.click("//button[.='End override']");
+            browser.type("//input[@name='reason']", "tried & done");
+            submit(browser, "End override");
+            for (String part : List.of("article.instance", ".timeline")) {
+                String text = "return [...document.querySelectorAll('" + part + "')].map(e => e.innerText).join()";
+                Await.until(
+                        part + " shows the reason",
+                        () -> String.valueOf(browser.run(text)).contains("tried & done"));
+            }
+            Await.until("the override has ended", () -> !browser.text().contains("weight 250"));
+
+            browser.open(page + "/ui/#/keys");
+            awaitText(browser, "config/");
+            assertFalse(browser.text().contains("rollcall/"));
+            browser.click("//summary");
+            awaitText(browser, "rollcall/");
+
+            browser.open(address + "/ui/#/agents");
+            awaitText(browser, "2 alive, 0 vanished");
+        }
+    }
+
+    /** Clicks the button of a dialog, and waits until that has closed. */
+    private static void submit(Browser browser, String button) throws Exception {
+        browser.click("//dialog//button[.='" + button + "']");
+        Await.until(
+                "the dialog closes",
+                () -> Boolean.TRUE.equals(browser.run("return !document.querySelector('dialog')")));
+    }
+
+    @Test
+    void showsAndChangesWhatItsUserMay(@TempDir Path directory) throws Exception {
+        int port = ports.get(0);
+        String address = "http://127.0.0.1:" + port;
+        Callers callers = new Callers(null);
+        try (AgentProcess voter = agent(
+                        directory,
+                        "n1",
+                        address,
+                        "--initial-cluster=n1=http://127.0.0.1:" + ports.get(1),
+                        "--data-dir=" + directory.resolve("n1"),
+                        "--anonymous-hosts=none",
+                        "--require-read-permission");
+                Browser browser = new Browser()) {
+            voter.start();
+            new AgentMonitor(port).awaitReady();
+            callers.send(Callers.Who.LOCAL, port, Callers.register("hidden", "h1"));
+            callers.addUser(Callers.Who.LOCAL, port, "alice", "READWRITE", "rollcall/instances/web/");
+            callers.ok(port, "auth", "init", "--endpoints=" + address, "--directory=" + directory.resolve("passwords"));
+            browser.open(address + "/ui");
+            awaitText(browser, "This agent shows its services to users only");
+            browser.click("//div[@id='banner']//button[.='Log in']");
+            browser.type("//dialog//input[@autocomplete='username']", "alice");
+            browser.type("//dialog//input[@type='password']", "alice");
+            browser.click("//dialog//button[.='Log in']");
+            awaitText(browser, "1 of 1 instance passing");
+            assertFalse(browser.text().contains("hidden"));
+
+            browser.click("//a[.='web']");
+            awaitText(browser, "1 of 1 passing");
+            browser.click("//button[.='Drain']");
+            submit(browser, "Drain");
+            awaitText(browser, "user alice");
+            browser.click("//button[.='Log out alice']");
+            awaitText(browser, "This agent shows its services to users only");
+        }
+    }
+
+    /** Writes the key of an agent with {@code --role auto}. */
+    private static void offerVoter(String agent, String name, String peerUrl) throws Exception {
+        AgentOffer offer = new AgentOffer(name, List.of(peerUrl), "", 0);
+        put(agent, offer.key(1), offer.encode());
+    }
+
+    private static void put(String agent, String key, String value) throws Exception {
+        String request = new JsonObject()
+                .put("key", base64(key))
+                .put("value", base64(value))
+                .encode();
+        HttpResponse<String> response = HttpClient.newHttpClient()
+                .send(
+                        HttpRequest.newBuilder(URI.create(agent + "/v3/kv/put"))
+                                .POST(HttpRequest.BodyPublishers.ofString(request))
+                                .build(),
+                        HttpResponse.BodyHandlers.ofString());
+        assertEquals(200, response.statusCode(), response::body);
+    }
+
+    private static String base64(String text) {
+        return Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    private AgentProcess agent(Path directory, String name, String address, String... flags) {
+        List<String> arguments = new ArrayList<>(List.of(
+                "--name=" + name,
+                "--listen-client-urls=" + address,
+                "--service=web",
+                "--service-id=web-" + name,
+                "--service-address=127.0.0.1",
+                "--service-port=" + service.getAddress().getPort(),
+                "--drain-delay=0s"));
+        arguments.addAll(List.of(flags));
+        return new AgentProcess(name, directory, arguments);
+    }
+
+    private static void awaitText(Browser browser, String text) {
+        Await.until("the page shows " + text, () -> browser.text().contains(text));
+    }
+}

@@ -1,0 +1,96 @@
+package dev.rollcall.agent.process.limits;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.process.AgentMonitor;
+import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.process.LiveCluster;
+import dev.rollcall.agent.process.LiveCluster.Node;
+import dev.rollcall.agent.process.LongTest;
+import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.storage.api.PutRequest;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A member whose heap cannot hold the index exits, and names a heap that can. */
+@LongTest(seconds = 45)
+class IndexTooLargeIT {
+    private static final int KEYS = 5_000;
+    private static final Pattern ADVICE = Pattern.compile("does not fit the heap.*(-Xmx\\d+m)");
+
+    @Test
+    void atAStart(@TempDir Path directory) throws Exception {
+        try (AgentProcess agent = AgentProcess.singleVoter("n1", directory).withJvm("-Xmx256m")) {
+            AgentMonitor monitor = new AgentMonitor(agent.clientPort());
+            agent.start();
+            monitor.awaitReady();
+            fill(agent.clientPort());
+            agent.terminate();
+
+            agent.withJvm("-Xmx48m").start();
+            String advised = awaitAdvice(agent);
+
+            for (String heap : List.of("-Xmx80m", advised)) {
+                agent.withJvm(heap).start();
+                monitor.awaitReady();
+                assertEquals(
+                        heap.equals(advised),
+                        monitor.metric("rollcall_index_bytes") < monitor.metric("rollcall_index_quota_bytes"));
+                agent.kill();
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void fromTheLeader(boolean bySnapshot, @TempDir Path directory) {
+        int entries = bySnapshot ? 100 : 100_000;
+        try (LiveCluster cluster = new LiveCluster(
+                directory, List.of("--snapshot-count=" + entries, "--snapshot-catchup-entries=" + entries))) {
+            Node n1 = cluster.node("n1");
+            n1.jvm = List.of("-Xmx256m");
+            cluster.start("n1");
+            fill(URI.create(n1.client).getPort());
+            Await.until("the log is truncated", () -> !bySnapshot || n1.firstIndex() > entries);
+            Node n2 = cluster.node("n2");
+            n2.jvm = List.of(bySnapshot ? "-Xmx48m" : "-Xmx60m");
+            cluster.add(n2, true, n1);
+
+            n2.start("existing", List.of(n1, n2));
+
+            awaitAdvice(n2.process);
+        }
+    }
+
+    private static String awaitAdvice(AgentProcess agent) {
+        assertNotEquals(0, agent.awaitExit());
+        Matcher advice = ADVICE.matcher(agent.log());
+        assertTrue(advice.find(), agent::log);
+        return advice.group(1);
+    }
+
+    private static void fill(int port) {
+        try (Flood flood = new Flood(port, 1)) {
+            ByteString padding = ByteString.copyFrom(new byte[10_000]);
+            Flood.Outcomes puts = flood.calls(
+                    KEYS,
+                    50,
+                    EtcdMethod.PUT,
+                    id -> PutRequest.newBuilder()
+                            .setKey(Flood.key(id).concat(padding))
+                            .build());
+            assertEquals(KEYS, puts.ok(), puts::toString);
+        }
+    }
+}

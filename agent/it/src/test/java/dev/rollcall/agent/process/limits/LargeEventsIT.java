@@ -1,0 +1,65 @@
+package dev.rollcall.agent.process.limits;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.rollcall.agent.cli.Commands;
+import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.process.LongTest;
+import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.resolver.RegistrationOptions;
+import dev.rollcall.registry.resolver.RollcallClient;
+import dev.rollcall.registry.resolver.RollcallOptions;
+import dev.rollcall.registry.resolver.ServiceRegistration;
+import dev.rollcall.registry.resolver.ServiceSubscription;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests event streams over HTTP/2 and TLS whose lists are larger than the flow-control window, and change while they are sent. */
+@LongTest(seconds = 15)
+class LargeEventsIT {
+    private static final int ROUNDS = 5;
+    private static final int INSTANCES = 14;
+    private static final String[] TAGS =
+            IntStream.range(0, 200).mapToObj(tag -> tag + "t".repeat(200)).toArray(String[]::new);
+
+    @Test
+    void eventThatFollowsAnotherAtOnceDoesNotBlockTheEventLoop(@TempDir Path directory) {
+        Path certs = directory.resolve("certs");
+        List<String> init = List.of("certs", "init", "--hosts=127.0.0.1", "--directory=" + certs);
+        assertEquals(0, Commands.run(init, Map.of(), System.out, System.err));
+        try (AgentProcess agent = AgentProcess.singleVoter("n1", directory)) {
+            String url = "https://127.0.0.1:" + agent.clientPort();
+            agent.withArguments(
+                            "--listen-client-urls=" + url,
+                            "--advertise-client-urls=" + url,
+                            "--cert-file=" + certs.resolve("server.crt"),
+                            "--key-file=" + certs.resolve("server.key"))
+                    .start();
+            Await.until("the agent is ready", () -> agent.log().contains("ready to serve"));
+            try (RollcallClient client =
+                    RollcallClient.create(RollcallOptions.of(url).withCaFile(certs.resolve("ca.crt")))) {
+                ServiceSubscription web = client.subscribe("web", endpoints -> {});
+                for (int round = 0; round < ROUNDS; round++) {
+                    List<ServiceRegistration> instances = new ArrayList<>();
+                    for (int port = 1; port <= INSTANCES; port++) {
+                        ServiceRegistration instance = client.register(RegistrationOptions.of("web", port)
+                                .withTags(TAGS)
+                                .withDrainDelay(Duration.ZERO));
+                        assertEquals(Optional.empty(), instance.problem());
+                        instances.add(instance);
+                    }
+                    Await.until("the subscriber has all", () -> web.endpoints().size() == INSTANCES);
+                    instances.parallelStream().forEach(ServiceRegistration::close);
+                    Await.until("the subscriber has none", () -> web.endpoints().isEmpty());
+                }
+            }
+        }
+    }
+}

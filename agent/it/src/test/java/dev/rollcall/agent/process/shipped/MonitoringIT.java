@@ -1,0 +1,306 @@
+package dev.rollcall.agent.process.shipped;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.agent.client.Program;
+import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.process.DnsAgent;
+import dev.rollcall.agent.process.IsolatedNetwork;
+import dev.rollcall.agent.process.LongTest;
+import dev.rollcall.registry.fixture.Await;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs Prometheus with the scrape jobs for Kubernetes and the alert rules, and brings about the cause of each alert. Only times are
+ * replaced, which alerts.test.yaml tests.
+ */
+@LongTest(seconds = 50, always = true)
+class MonitoringIT {
+    private static final String FIRST = "http://10.9.1.1:2379";
+    private static final String SECOND = "http://10.9.1.2:2379";
+    private static final String API = "http://127.0.0.1:9090/api/v1/";
+
+    private final Deque<AutoCloseable> resources = new ArrayDeque<>();
+    private final Set<String> fired = new TreeSet<>();
+    private final Path directory;
+
+    @SuppressWarnings("NullAway.Init")
+    private IsolatedNetwork network;
+
+    MonitoringIT(@TempDir Path directory) {
+        this.directory = directory;
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        while (!resources.isEmpty()) {
+            resources.pop().close();
+        }
+    }
+
+    @Test
+    void eachAlertFiresForItsCauseAndNoneWithout() throws Exception {
+        Program.assume("prometheus");
+        network = new IsolatedNetwork(directory);
+        resources.push(network);
+        Path services = Files.writeString(
+                directory.resolve("services.yaml"), "services: [{name: web, port: 2381, address: 10.9.1.1}]");
+        AgentProcess first = start(
+                1,
+                voter(
+                        1,
+                        "--services-file=" + services,
+                        "--quota-backend-bytes=4000000",
+                        "--dns-listen=127.0.0.1:8600"));
+        publishPods(1);
+        startPrometheus();
+        assertHealthy();
+
+        network.send("PUT", FIRST + "/v1/agent/maintenance?enable=true", "");
+        fires("RollcallServiceWithoutEndpoints");
+        Files.writeString(services, "services: [");
+        first.signal("HUP");
+        fires("RollcallReloadFailed");
+        network.send(
+                "POST",
+                FIRST + "/v3/kv/put",
+                put("rollcall/external/db/d", "invalid").encode());
+        fires("RollcallExternalServicesUnchecked");
+        loseInstances();
+        fires("RollcallProtectionActive");
+
+        AgentProcess sidecar = start(3, List.of("--join=" + FIRST), anotherVersion());
+        start(2, voter(2, "--backup-interval=1s"));
+        publishPods(1, 2, 3);
+        fires("RollcallMixedVersions");
+        fires("RollcallMembersDisagree"); // the second voter is a cluster of its own
+        Await.until(
+                "the agent is listed", () -> network.get(FIRST + "/v1/agents").contains("\"pod3\""));
+        sidecar.kill();
+        Await.until("a file is in place of the backups", () -> {
+            network.run("sh", "-c", "rm -rf \"$0\" && : >\"$0\"", "" + directory.resolve("backups2"));
+            return true;
+        });
+        fires("RollcallBackupOverdue");
+        fillRegistry();
+        fires("RollcallRegistryNearlyFull");
+        fires("RollcallListsIncomplete");
+        fires("RollcallAgentsVanished");
+
+        publishPods(1);
+        fillStore();
+        fires("RollcallDiskNearlyFull");
+        first.kill();
+        fires("RollcallNoLeader");
+        // Kubernetes lists no pods without a node.
+        publishPods();
+        Await.until("no target is left", () -> query("up{job='rollcall'}").isEmpty());
+        assertFalse(query(rule("RollcallNoLeader").getString("query")).isEmpty(), "the alert ends with the last pod");
+
+        assertEquals(rules().map(rule -> rule.getString("name")).collect(Collectors.toSet()), fired);
+    }
+
+    private void assertHealthy() throws Exception {
+        Await.until(
+                "agent and service are scraped",
+                () -> query("count by (job) (up == 1)").size() == 2);
+        for (JsonObject panel : objects(new JsonObject(Shipped.file("deploy/monitoring/dashboard.json")), "panels")
+                .toList()) {
+            for (JsonObject target : objects(panel, "targets").toList()) {
+                String expression = target.getString("expr").replace("$__rate_interval", "1m");
+                List<String> labels = Pattern.compile("\\{\\{(\\w+)}}")
+                        .matcher(target.getString("legendFormat", ""))
+                        .results()
+                        .map(label -> label.group(1))
+                        .toList();
+                Await.until(
+                        expression + " has data with the labels " + labels,
+                        () -> query(expression).stream()
+                                .anyMatch(series -> series.getJsonObject("metric")
+                                        .fieldNames()
+                                        .containsAll(labels)));
+            }
+        }
+        for (JsonObject rule : rules().toList()) {
+            Await.until(
+                    rule.getString("name") + " has no cause",
+                    () -> query(rule.getString("query")).isEmpty());
+        }
+        Await.until("no alert is pending or firing", () -> query("ALERTS").isEmpty());
+    }
+
+    private void fires(String alert) {
+        Await.until(alert + " fires, with its texts", () -> {
+            String alerts = rule(alert).getJsonArray("alerts").encode();
+            return alerts.contains("\"firing\"") && !alerts.contains("error expanding");
+        });
+        fired.add(alert);
+    }
+
+    private void loseInstances() throws Exception {
+        network.send("POST", FIRST + "/v3/lease/grant", "{\"ID\":7,\"TTL\":600}");
+        for (int i = 1; i <= 3; i++) {
+            network.send(
+                    "POST",
+                    FIRST + "/v3/kv/put",
+                    put(DnsAgent.instance("lost", "i" + i, IsolatedNetwork.DEAD, i))
+                            .put("lease", 7)
+                            .encode());
+        }
+        Await.until(
+                "the instances are listed",
+                () -> network.get(FIRST + "/v1/services/lost?all=true").contains("\"i3\""));
+        network.send("POST", FIRST + "/v3/lease/revoke", "{\"ID\":7}");
+    }
+
+    private void fillRegistry() throws Exception {
+        for (int batch = 0;
+                network.get("http://10.9.1.2:2381/metrics").matches("(?s).*\nrollcall_table_omitted_instances 0.*");
+                batch++) {
+            assertTrue(batch < 1_000, "the table has no limit");
+            JsonArray puts = new JsonArray();
+            for (int i = 0; i < 128; i++) {
+                JsonObject instance = DnsAgent.instance("s" + batch, "i" + i, "10.9.1.9", 80);
+                for (int key = 0; key < 4; key++) {
+                    instance.getJsonObject("meta").put("k" + key, batch + "-" + i + "-" + key + "x".repeat(400));
+                }
+                puts.add(JsonObject.of("requestPut", put(instance)));
+            }
+            network.send(
+                    "POST",
+                    SECOND + "/v3/kv/txn",
+                    JsonObject.of("success", puts).encode());
+        }
+    }
+
+    private void fillStore() throws Exception {
+        Path request = Files.writeString(
+                directory.resolve("large"), put("large", "x".repeat(200_000)).encode());
+        Await.until(
+                "the store is full",
+                () -> network.run("curl", "-sS", "-d", "@" + request, FIRST + "/v3/kv/put")
+                        .contains("space exceeded"));
+    }
+
+    private static JsonObject put(JsonObject instance) {
+        return put(
+                "rollcall/instances/" + instance.getString("service") + "/" + instance.getString("id"),
+                instance.encode());
+    }
+
+    private static JsonObject put(String key, String value) {
+        Base64.Encoder base64 = Base64.getEncoder();
+        return JsonObject.of(
+                "key",
+                base64.encodeToString(key.getBytes(StandardCharsets.UTF_8)),
+                "value",
+                base64.encodeToString(value.getBytes(StandardCharsets.UTF_8)));
+    }
+
+    /** Returns a JVM option that hides the version file of this build. */
+    private String anotherVersion() throws IOException {
+        Path base = Files.createDirectories(directory.resolve("classes/dev/rollcall/agent/base"));
+        Files.writeString(base.resolve("version.properties"), "version=99.0.0\ncommit=unknown\n");
+        return "-Xbootclasspath/a:" + directory.resolve("classes");
+    }
+
+    private List<String> voter(int pod, String... more) {
+        List<String> flags = new ArrayList<>(List.of(more));
+        flags.add("--initial-cluster=pod%1$d=http://10.9.1.%1$d:2380".formatted(pod));
+        flags.add("--backup-dir=" + directory.resolve("backups" + pod));
+        return flags;
+    }
+
+    private AgentProcess start(int pod, List<String> flags, String... jvm) {
+        String host = "http://10.9.1." + pod;
+        AgentProcess agent = new AgentProcess("pod" + pod, directory, flags)
+                .withArguments(
+                        "--name=pod" + pod,
+                        "--data-dir=" + directory.resolve("pod" + pod),
+                        "--listen-client-urls=" + host + ":2379",
+                        "--listen-metrics-urls=" + host + ":2381")
+                .withJvm(Stream.concat(Stream.of("-Xmx96m"), Stream.of(jvm)).toArray(String[]::new))
+                .under(network.enter(), Map.of());
+        resources.push(agent);
+        agent.start();
+        Await.until(
+                "pod " + pod + " is ready",
+                () -> !agent.alive() || network.get(host + ":2381/readyz").endsWith("ok\n"));
+        assertTrue(agent.alive(), agent::log);
+        return agent;
+    }
+
+    /** Publishes the records that Kubernetes has for the Services of the chart. */
+    private void publishPods(int... pods) throws Exception {
+        List<String> targets = new ArrayList<>();
+        Map<String, List<String>> records = new TreeMap<>(Map.of(
+                "rollcall.default.svc", List.of("10.9.1.1"), "_metrics._tcp.rollcall-peers.default.svc", targets));
+        for (int pod : pods) {
+            String name = "rollcall-" + pod + ".rollcall-peers.default.svc";
+            records.put(name, List.of("10.9.1." + pod));
+            targets.add("0 1 2381 " + name + ".");
+        }
+        network.setAddresses(records);
+    }
+
+    private void startPrometheus() throws IOException {
+        Files.writeString(
+                directory.resolve("alerts.yaml"),
+                Shipped.file("deploy/monitoring/alerts.yaml").replaceAll(" for: \\w+\n", " for: 0s\n"));
+        Path file = Files.writeString(
+                directory.resolve("prometheus.yaml"),
+                "global: { scrape_interval: 1s, evaluation_interval: 500ms }\nrule_files: [alerts.yaml]\n"
+                        + Shipped.file("deploy/monitoring/prometheus-kubernetes.yaml")
+                                .replace("10s", "1s"));
+        Program prometheus = network.start(
+                "prometheus", "--config.file=" + file, "--storage.tsdb.path=" + directory.resolve("prometheus"));
+        resources.push(prometheus);
+        prometheus.await("Server is ready");
+    }
+
+    private JsonObject rule(String name) throws Exception {
+        return rules().filter(rule -> rule.getString("name").equals(name))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private Stream<JsonObject> rules() throws Exception {
+        return objects(data("rules"), "groups").flatMap(group -> objects(group, "rules"));
+    }
+
+    private List<JsonObject> query(String expression) throws Exception {
+        return objects(data("query?query=" + URLEncoder.encode(expression, StandardCharsets.UTF_8)), "result")
+                .toList();
+    }
+
+    private JsonObject data(String path) throws Exception {
+        return new JsonObject(network.send("GET", API + path, "")).getJsonObject("data");
+    }
+
+    private static Stream<JsonObject> objects(JsonObject parent, String field) {
+        return parent.getJsonArray(field, new JsonArray()).stream().map(JsonObject.class::cast);
+    }
+}

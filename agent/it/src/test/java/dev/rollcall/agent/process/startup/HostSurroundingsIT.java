@@ -1,0 +1,118 @@
+package dev.rollcall.agent.process.startup;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.agent.client.Program;
+import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.process.IsolatedNetwork;
+import dev.rollcall.registry.fixture.Await;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests wildcard addresses and plain listeners on a host whose network the test controls. */
+class HostSurroundingsIT {
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    Path directory;
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0.0.0.0", "[::]"})
+    void dnsRespondsFromAddressesThatTheHostGetsLater(String wildcard) throws Exception {
+        Program.assume("dig");
+        try (IsolatedNetwork network = new IsolatedNetwork(directory);
+                AgentProcess agent = voter(network, "--dns-listen=" + wildcard + ":8600")) {
+            start(network, agent);
+            network.run("ip", "addr", "add", "10.9.2.1/32", "dev", "lo");
+            assertEquals("1\n", responses(network, "-b 10.9.1.1 a.rollcall @10.9.2.1"));
+            // These are more than the agent keeps sockets for, and no interface lists them.
+            assertEquals("70\n", responses(network, "$(seq -f 'a.rollcall @127.0.1.%g' 70)"));
+
+            if (wildcard.equals("[::]")) {
+                network.run("ip", "addr", "add", "fd00::1/128", "dev", "lo", "nodad");
+                Await.until(
+                        "IPv6 responds",
+                        () -> responses(network, "+time=1 -b ::1 a.rollcall @fd00::1")
+                                .equals("1\n"));
+            }
+        }
+    }
+
+    @Test
+    void warnsOfServicesAtAWildcardAddress() throws Exception {
+        Path file = Files.writeString(directory.resolve("s.yaml"), "services: [{name: file, port: 2, address: '::'}]");
+        try (IsolatedNetwork network = new IsolatedNetwork(directory);
+                AgentProcess agent = voter(
+                        network,
+                        "--service=flag",
+                        "--service-port=1",
+                        "--service-address=0.0.0.0",
+                        "--services-file=" + file)) {
+            start(network, agent);
+            put(network, "agent/service/register", "{'Name':'api','Port':3,'Address':'0:0::0'}");
+            put(
+                    network,
+                    "catalog/register",
+                    "{'Node':'n','Address':'0.0.0.0','Service':{'Service':'external','Port':4}}");
+            for (String service : List.of("flag", "file", "api", "external")) {
+                Await.until(
+                        "a warning names " + service,
+                        () -> agent.log()
+                                .lines()
+                                .anyMatch(line -> line.contains(service + "/") && line.contains("wildcard address")));
+            }
+        }
+    }
+
+    @Test
+    void startsAndRestartsWithCertificatesThatNoUrlUses() throws Exception {
+        Path file = Files.writeString(directory.resolve("etcd.yaml"), """
+                data-dir: %s
+                listen-client-urls: http://127.0.0.1:2379
+                client-transport-security: {cert-file: missing.crt, key-file: missing.key}
+                peer-transport-security: {cert-file: missing.crt, key-file: missing.key, client-cert-auth: true}
+                """.formatted(directory.resolve("data")));
+        try (IsolatedNetwork network = new IsolatedNetwork(directory)) {
+            for (String name : List.of("first", "second")) {
+                try (AgentProcess agent = new AgentProcess(name, directory, List.of("--config-file=" + file))
+                        .under(network.enter(), Map.of())) {
+                    start(network, agent);
+                    assertTrue(agent.log().contains("no URL of the client port begins with https://"), agent::log);
+                    assertTrue(
+                            agent.log()
+                                    .contains(
+                                            name.equals("first")
+                                                    ? "no URL of the peer port"
+                                                    : "the peer port has no certificate"),
+                            agent::log);
+                }
+            }
+        }
+    }
+
+    private AgentProcess voter(IsolatedNetwork network, String... flags) {
+        return new AgentProcess("n1", directory, List.of(flags))
+                .under(network.enter(), Map.of("ROLLCALL_DATA_DIR", directory + "/data"));
+    }
+
+    private static void start(IsolatedNetwork network, AgentProcess agent) {
+        agent.start();
+        Await.until(
+                "the agent is ready",
+                () -> network.get("http://127.0.0.1:2379/readyz").startsWith("ok"));
+    }
+
+    private static String responses(IsolatedNetwork network, String queries) throws Exception {
+        return network.run("sh", "-c", "dig -p 8600 +tries=1 +time=20 " + queries + " | grep -c status: || true");
+    }
+
+    private static void put(IsolatedNetwork network, String path, String body) throws Exception {
+        network.run("curl", "-fsS", "-XPUT", "-d", body.replace('\'', '"'), "http://127.0.0.1:2379/v1/" + path);
+    }
+}

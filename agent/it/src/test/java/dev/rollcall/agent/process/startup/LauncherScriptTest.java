@@ -1,0 +1,104 @@
+package dev.rollcall.agent.process.startup;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests the decisions of the launcher. A script that prints its options takes the place of the JVM. */
+class LauncherScriptTest {
+    private static final Path SCRIPTS = Path.of("../server/src/main/scripts").toAbsolutePath();
+
+    @TempDir
+    private Path home;
+
+    @BeforeEach
+    void install() throws IOException {
+        Files.copy(SCRIPTS.resolve("rollcall"), home.resolve("rollcall"));
+        Files.createDirectory(home.resolve("lib"));
+        for (String file : List.of("lib/appcds.sh", "lib/environment.sh", "lib/jvm-options.awk")) {
+            Files.copy(SCRIPTS.resolve(file), home.resolve(file));
+        }
+        Path java = Files.writeString(Files.createDirectory(home.resolve("bin")).resolve("java"), """
+                #!/bin/sh
+                case $* in *-Drollcall.checkOnly=true*) exit 2 ;; esac
+                echo "$*" "${ROLLCALL_NAME:-}" | sed 's/ -jar .*--end//'
+                """);
+        assertTrue(java.toFile().setExecutable(true));
+    }
+
+    private String launch(String flags, Map<String, String> environment) throws Exception {
+        return run(environment, ("sh " + home.resolve("rollcall") + " " + flags + " --end").split(" ", -1));
+    }
+
+    private String run(Map<String, String> environment, String... command) throws Exception {
+        ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+        builder.environment().keySet().retainAll(List.of("PATH"));
+        builder.environment().put("JAVA_HOME", home.toString());
+        builder.environment().putAll(environment);
+        Process process = builder.start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertEquals(0, process.waitFor(), output);
+        return output;
+    }
+
+    @Test
+    void agentThatCanBecomeAVoterGetsItsOptions() throws Exception {
+        String voter = launch("--name n1", Map.of());
+        assertEquals(voter, launch("--join a:1 --role auto", Map.of()));
+        assertEquals(voter, launch("-role=auto", Map.of("ROLLCALL_JOIN", "a:1")));
+        assertEquals(voter, launch("--join a:1", Map.of("ROLLCALL_ROLE", "auto\r")));
+        assertEquals(voter, launch("--config-file f", Map.of("ROLLCALL_JOIN", "a:1")));
+        assertEquals(voter, launch("--name n1", Map.of("ROLLCALL_JOIN", "\r")));
+        String client = launch("--join a:1", Map.of());
+        assertNotEquals(voter, client);
+        assertEquals(client, launch("--join a:1 --role client --name auto", Map.of("ROLLCALL_ROLE", "auto")));
+    }
+
+    @Test
+    void wrongFlagsCreateNoArchive() throws Exception {
+        String output = launch("--wrong", Map.of());
+        assertFalse(output.contains("preparing"), output);
+        assertTrue(output.contains("-XX:MaxHeapSize"), "the agent is started, and reports the error");
+    }
+
+    @Test
+    void envFileOfWindows() throws Exception {
+        String line = "exec env \"$(printf '\\357\\273\\277')ROLLCALL_NAME=n1\" sh \"$0\" agent --end";
+        String output = run(Map.of("ROLLCALL_JAVA_OPTS", "-Da=b\r"), "sh", "-c", line, home + "/rollcall");
+        assertTrue(output.endsWith(" -Da=b n1\n"), output);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "0::/x/y|x/memory.max|300",
+                "4:memory:/x|memory/x/memory.limit_in_bytes|300",
+                "4:cpu,memory:/x|memory/x/memory.limit_in_bytes|300",
+                "4:cpu,memory,pids:/x:y|cpu,memory,pids/x:y/memory.limit_in_bytes|300",
+                "4:cpu:/x|memory/x/memory.limit_in_bytes|4096",
+            })
+    void findsMemoryLimit(String line, String file, int mib) throws Exception {
+        Files.createDirectories(home.resolve(file).getParent());
+        Files.writeString(home.resolve(file), (300 << 20) + "\n");
+        Path input = Files.writeString(home.resolve("input"), "MemTotal: 4194304 kB\n" + line + "\n");
+        List<String> command = new ArrayList<>(List.of("awk", "-f", SCRIPTS + "/lib/jvm-options.awk"));
+        command.addAll(List.of("release=/dev/null", "role=voter", "cgroups=" + home, input.toString()));
+        String output = run(Map.of(), command.toArray(String[]::new));
+        assertTrue(output.startsWith(mib + " "), output);
+    }
+}
