@@ -3,16 +3,14 @@ package dev.rollcall.registry.agents;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.InvalidServiceException;
-import dev.rollcall.registry.model.JsonSize;
+import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.NodeState;
-import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.util.List;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
@@ -113,44 +111,36 @@ public record AgentRecord(
             return null;
         }
         try {
-            JsonSize.require("it", value);
-            JsonObject json = new JsonObject(value);
+            JsonReader json = new JsonReader(JsonReader.parseObject("it", value)).require("instances");
             return new AgentRecord(
-                    new AgentIdentity(json.getString("id"), 0).id(),
+                    new AgentIdentity(json.text("id"), 0).id(),
                     text(json, "address"),
                     text(json, "role"),
                     text(json, "zone"),
                     text(json, "version"),
-                    Instant.parse(json.getString("started")),
+                    json.time("started"),
                     names(json, "services"),
-                    json.getInteger("instances"),
+                    json.number("instances"),
                     names(json, "uses"),
-                    json.getBoolean("usesMore", false),
-                    json.containsKey("vanished") ? Instant.parse(json.getString("vanished")) : null,
-                    NodeState.decode(json.getJsonObject("node", new JsonObject())),
-                    json.getJsonArray("conflicts", new JsonArray()).stream()
-                            .map(String::valueOf)
+                    json.flag("usesMore"),
+                    json.has("vanished") ? json.time("vanished") : null,
+                    NodeState.decode(json.object("node")),
+                    json.texts("conflicts").stream()
                             .filter(name -> name.matches("[a-z0-9-]{1,63}/[a-z0-9-]{1,63}"))
                             .limit(MAX_CONFLICTS)
                             .toList());
-        } catch (DecodeException
-                | ClassCastException
-                | NullPointerException
-                | DateTimeParseException
-                | InvalidServiceException malformed) {
-            // JsonObject reports nulls and values of the wrong type with these exceptions.
+        } catch (InvalidServiceException malformed) {
             return null;
         }
     }
 
-    private static String text(JsonObject json, String field) {
-        String text = json.getString(field, "");
+    private static String text(JsonReader json, String field) {
+        String text = json.text(field);
         return text.substring(0, Math.min(text.length(), 512));
     }
 
-    private static List<String> names(JsonObject json, String field) {
-        return json.getJsonArray(field, new JsonArray()).stream()
-                .map(String::valueOf)
+    private static List<String> names(JsonReader json, String field) {
+        return json.texts(field).stream()
                 .filter(DnsLabel::isLegal)
                 .limit(MAX_NAMES)
                 .toList();

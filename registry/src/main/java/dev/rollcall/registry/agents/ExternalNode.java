@@ -3,10 +3,9 @@ package dev.rollcall.registry.agents;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InvalidServiceException;
-import dev.rollcall.registry.model.JsonSize;
+import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.port.KeyValue.Pair;
-import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -57,13 +56,11 @@ public record ExternalNode(String name, String address, NodeState state) {
             return null;
         }
         try {
-            JsonSize.require("it", pair.value());
-            JsonObject json = new JsonObject(pair.value());
-            ExternalNode node = new ExternalNode(
-                    json.getString("name"), json.getString("address"), NodeState.decode(json.getString("state")));
+            JsonReader json = new JsonReader(JsonReader.parseObject("it", pair.value()));
+            ExternalNode node =
+                    new ExternalNode(json.text("name"), json.text("address"), NodeState.decode(json.text("state")));
             return pair.key().equals(key(node.name())) ? node : null;
-        } catch (DecodeException | ClassCastException | NullPointerException | InvalidServiceException malformed) {
-            // JsonObject reports nulls and values of the wrong type with these exceptions.
+        } catch (InvalidServiceException malformed) {
             return null;
         }
     }

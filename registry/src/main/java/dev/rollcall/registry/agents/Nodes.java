@@ -1,6 +1,6 @@
 package dev.rollcall.registry.agents;
 
-import dev.rollcall.registry.dns.DerivedLabel;
+import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.NodeState;
@@ -42,7 +42,7 @@ public record Nodes(
     public record Server(String name, String address, int port, boolean responds) {
         /** Returns its instance of {@link #SERVICE}, which has no record. */
         public Instance instance() {
-            return Instance.builder(SERVICE, DerivedLabel.of(name), new AgentIdentity(name, 0))
+            return Instance.builder(SERVICE, Labels.of(name), new AgentIdentity(name, 0))
                     .address(address, port)
                     .build();
         }

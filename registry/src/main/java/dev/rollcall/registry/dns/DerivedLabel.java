@@ -1,20 +1,12 @@
 package dev.rollcall.registry.dns;
 
-import dev.rollcall.registry.model.DnsLabel;
-import io.netty.buffer.ByteBufUtil;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.Locale;
-import java.util.regex.Pattern;
+import dev.rollcall.net.text.Labels;
 
 /**
  * Derives the DNS labels that the registry requires from names and ids of Consul clients, which may contain any
  * character. As in Consul, upper and lower case are not distinguished.
  */
 public final class DerivedLabel {
-    private static final Pattern ILLEGAL = Pattern.compile("[^a-z0-9]+");
-    private static final int HASH_LENGTH = 10;
 
     private DerivedLabel() {}
 
@@ -23,8 +15,7 @@ public final class DerivedLabel {
      * different names have different labels.
      */
     public static String of(String name) {
-        String lower = name.toLowerCase(Locale.ROOT);
-        return DnsLabel.isLegal(lower) ? lower : readable(lower, hash(lower));
+        return Labels.of(name);
     }
 
     /**
@@ -32,26 +23,6 @@ public final class DerivedLabel {
      * Rollcall's are unique among all instances of a service.
      */
     public static String ofInstance(String id, String agent) {
-        return readable(id.toLowerCase(Locale.ROOT), hash(agent + '\n' + id.toLowerCase(Locale.ROOT)));
-    }
-
-    /** Returns the legal characters of a name and a hash. */
-    private static String readable(String lower, String hash) {
-        String legal = ILLEGAL.matcher(lower).replaceAll("-");
-        int start = legal.startsWith("-") ? 1 : 0;
-        int end = Math.min(legal.length(), start + DnsLabel.MAX_LENGTH - HASH_LENGTH - 1);
-        while (end > start && legal.charAt(end - 1) == '-') {
-            end--;
-        }
-        return end <= start ? hash : legal.substring(start, end) + "-" + hash;
-    }
-
-    private static String hash(String text) {
-        try {
-            byte[] digest = MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
-            return ByteBufUtil.hexDump(digest).substring(0, HASH_LENGTH);
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException("every JVM has SHA-256", impossible);
-        }
+        return Labels.ofInstance(id, agent);
     }
 }

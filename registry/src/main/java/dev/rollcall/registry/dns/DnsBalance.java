@@ -23,7 +23,7 @@ public record DnsBalance(boolean weighted, String zone) {
         return TrafficShares.of(
                 zone,
                 endpoints.stream().map(Instance::zone).toList(),
-                endpoints.stream().mapToLong(DnsBalance::weight).toArray());
+                endpoints.stream().mapToLong(Instance::effectiveWeight).toArray());
     }
 
     /** Returns shares as weights of SRV records, which have 16 bits. Without spill-over they are the endpoints' own. */
@@ -31,17 +31,12 @@ public record DnsBalance(boolean weighted, String zone) {
         double unit = Double.MAX_VALUE;
         for (int i = 0; i < shares.length; i++) {
             if (shares[i] > 0) {
-                unit = Math.min(unit, (double) shares[i] / weight(endpoints.get(i)));
+                unit = Math.min(unit, (double) shares[i] / endpoints.get(i).effectiveWeight());
             }
         }
         double divisor = Math.max(unit, (double) Arrays.stream(shares).max().orElse(0) / MAX_SRV_WEIGHT);
         return Arrays.stream(shares)
                 .mapToInt(share -> (int) Math.max(1, Math.round(share / divisor)))
                 .toArray();
-    }
-
-    /** As in the gateways, an endpoint with the weight 0 still gets a little traffic. */
-    private static long weight(Instance endpoint) {
-        return Math.max(1, endpoint.effectiveWeight());
     }
 }

@@ -1,6 +1,7 @@
 package dev.rollcall.registry.dns;
 
 import dev.rollcall.net.heap.HeapShares;
+import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.table.ServiceView;
 import java.lang.ref.SoftReference;
 import java.util.Map;
@@ -30,7 +31,7 @@ final class ServiceNamesCache {
 
     /** Returns the service of a label, which may be the name that a Consul client has registered, such as {@code my_app}. */
     static String service(String label) {
-        return DerivedLabel.of(DnsQuery.unescaped(label));
+        return Labels.of(DnsQuery.unescaped(label));
     }
 
     /** Returns null if the service has no instances. */

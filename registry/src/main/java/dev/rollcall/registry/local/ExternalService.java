@@ -8,18 +8,20 @@ import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.CheckTls;
+import dev.rollcall.registry.model.DefinitionJson;
 import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
+import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue;
-import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,8 +33,7 @@ import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The definition of a service without an agent, as the key {@code rollcall/external/<service>/<id>} has it. A TTL check stands
- * for a status that is set with the definition.
+ * The definition of a service without an agent, as the key {@code rollcall/external/<service>/<id>} has it.
  *
  * @param definition has an id and an address
  * @param node in place of the name of an agent
@@ -49,7 +50,7 @@ public record ExternalService(
     public static final String DEFAULT_NODE = "external";
 
     /** The action of a check whose status is its initial one, and whose output is its notes. */
-    public static final CheckAction FIXED_STATUS = new CheckAction.Ttl(Duration.ofDays(3_650));
+    public static final CheckAction FIXED_STATUS = new CheckAction.Fixed();
 
     /** Maximum number of external instances in a cluster. */
     public static final int MAX = 1_000;
@@ -70,7 +71,13 @@ public record ExternalService(
         if (definition.address() == null) {
             throw new InvalidServiceException("an external service needs an address");
         }
-        definition = definition.at(definition.address());
+        definition = definition
+                .withChecks(definition.checks().stream()
+                        .map(check -> check.action().equals(DefinitionJson.STORED_FIXED_STATUS)
+                                ? check.toBuilder().action(FIXED_STATUS).build()
+                                : check)
+                        .toList())
+                .at(definition.address());
         node = new AgentIdentity(node, 0).id();
         nodeAddress = nodeAddress.isEmpty() ? "" : HostPort.requireHost("node address", nodeAddress);
         user = InstanceUsers.truncated(user);
@@ -115,7 +122,7 @@ public record ExternalService(
         String problem = null;
         if (action instanceof CheckAction.Command) {
             problem = "cannot run a command, because any voter may run it";
-        } else if (action instanceof CheckAction.Ttl && !action.equals(FIXED_STATUS)) {
+        } else if (action instanceof CheckAction.Ttl) {
             problem = "cannot have a TTL, because no agent would receive its reports";
         } else if (tls != null && tls.caFile() != null) {
             problem = "cannot have a CA file, because any voter may run it";
@@ -170,19 +177,14 @@ public record ExternalService(
 
     /** @throws InvalidServiceException if the value is not valid, or does not match its key */
     static ExternalService decode(KeyValue.Pair pair) {
-        ExternalService decoded;
-        try {
-            JsonObject json = new JsonObject(requireSize(pair.value()));
-            decoded = new ExternalService(
-                    DefinitionJson.decode(json),
-                    json.getString("node"),
-                    json.getString("nodeAddress"),
-                    json.getString("user"),
-                    NodeState.decode(json.getString("nodeState", "")));
-        } catch (DecodeException | ClassCastException | NullPointerException | IllegalArgumentException malformed) {
-            // JsonObject reports nulls and values of the wrong type with these exceptions.
-            throw new InvalidServiceException("it is not a valid definition");
-        }
+        JsonObject encoded = JsonReader.parseObject("it", requireSize(pair.value()));
+        JsonReader json = new JsonReader(encoded);
+        ExternalService decoded = new ExternalService(
+                DefinitionJson.decode(encoded),
+                json.text("node"),
+                json.text("nodeAddress"),
+                json.text("user"),
+                NodeState.decode(json.text("nodeState")));
         if (!pair.key().equals(key(decoded.service(), decoded.id()))) {
             throw new InvalidServiceException("it does not match its key");
         }
@@ -229,11 +231,11 @@ public record ExternalService(
                         .withDetails(new InstanceDetails(
                                 stored != null && stored.status() == status ? earlier.reason() : "",
                                 checks,
-                                definition.consul(),
+                                definition.attributes(),
                                 nodeAddress,
                                 InstanceUsers.of(user, earlier.users().drain()),
                                 InstanceOverride.NONE,
-                                true,
+                                InstanceOrigin.EXTERNAL,
                                 host.encoded())));
     }
 }

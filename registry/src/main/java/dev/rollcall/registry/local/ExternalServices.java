@@ -315,15 +315,9 @@ public final class ExternalServices {
         }
         InstanceDetails details = instance.details();
         return writesOf(instance.withStatus(Status.DRAINING)
-                .withDetails(new InstanceDetails(
-                        "deregistration requested",
-                        details.checks(),
-                        details.consul(),
-                        details.agentAddress(),
-                        InstanceUsers.of(details.users().registration(), user),
-                        InstanceOverride.NONE,
-                        true,
-                        details.node())));
+                .withDetails(details.withReason("deregistration requested")
+                        .withUsers(InstanceUsers.of(details.users().registration(), user))
+                        .withOverride(InstanceOverride.NONE)));
     }
 
     /** Returns the external instances that this agent's table holds. */
@@ -371,15 +365,7 @@ public final class ExternalServices {
                 .toList();
         boolean doubted = instance.status() == Status.PASSING && !checks.equals(details.checks());
         return instance.withStatus(doubted ? Status.WARNING : instance.status())
-                .withDetails(new InstanceDetails(
-                        UNCHECKED,
-                        checks,
-                        details.consul(),
-                        details.agentAddress(),
-                        details.users(),
-                        details.override(),
-                        true,
-                        details.node()));
+                .withDetails(details.withReason(UNCHECKED).withChecks(checks));
     }
 
     private Future<Void> removeRecord(String service, String id, StoreWriter writer, int attempts) {

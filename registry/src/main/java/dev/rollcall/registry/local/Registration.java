@@ -12,6 +12,7 @@ import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
+import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.InstanceUsers;
@@ -602,12 +603,12 @@ final class Registration implements InstanceReconciler.Desired {
                 .withDetails(new InstanceDetails(
                         reason.isEmpty() ? endReason : reason,
                         open ? checks.summaries() : checks.summariesWithoutTargets(),
-                        definition.consul(),
+                        definition.attributes(),
                         addresses.lastKnown(),
                         InstanceUsers.of(
                                 agentUser.or(users.registration()), drainedOnce ? agentUser.or(users.drain()) : ""),
                         InstanceOverride.NONE,
-                        external,
+                        external ? InstanceOrigin.EXTERNAL : InstanceOrigin.AGENT,
                         node.encoded()));
         return override.isEmpty() ? own : override.applyTo(own);
     }

@@ -2,6 +2,8 @@ package dev.rollcall.registry.local;
 
 import dev.rollcall.registry.check.ReportedStatus;
 import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.DefinitionJson;
+import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
@@ -31,9 +33,8 @@ record SavedNode(List<CheckDefinition> checks, Map<String, ReportedStatus> repor
         if (json == null) {
             return NONE;
         }
-        List<CheckDefinition> checks = DefinitionJson.objects(json, "definitions")
-                .map(DefinitionJson::decodeCheck)
-                .toList();
+        List<CheckDefinition> checks =
+                new JsonReader(json).require("definitions").objects("definitions", DefinitionJson::decodeCheck);
         return new SavedNode(
                 new NodeSettings("", Map.of(), checks).checks(),
                 SavedInstance.decode(json).checks());

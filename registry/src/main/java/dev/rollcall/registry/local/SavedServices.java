@@ -1,7 +1,9 @@
 package dev.rollcall.registry.local;
 
 import dev.rollcall.registry.check.ReportedStatus;
+import dev.rollcall.registry.model.DefinitionJson;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.ServiceDefinition;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.Json;
@@ -166,10 +168,8 @@ record SavedServices(
                 throw new InvalidServiceException("its version is " + version + ", this agent reads " + VERSION);
             }
             return new SavedServices(
-                            DefinitionJson.objects(json, "services")
-                                    .map(DefinitionJson::decode)
-                                    .toList(),
-                            DefinitionJson.texts(json, "maintenance"),
+                            new JsonReader(json).require("services").objects("services", DefinitionJson::decode),
+                            new JsonReader(json).textMap("maintenance"),
                             json.getString("agentMaintenance"),
                             SavedInstance.decodeAll(json.getJsonObject("instances", new JsonObject())),
                             SavedNode.decode(json.getJsonObject("node")),

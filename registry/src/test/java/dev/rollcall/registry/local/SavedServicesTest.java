@@ -147,7 +147,7 @@ class SavedServicesTest {
                 .port(1)
                 .tag("t")
                 .meta("k", "v")
-                .consul("{\"x\":1}")
+                .attributes(none -> none.withConsulExtension("{\"x\":1}"))
                 .withoutPortCheck()
                 .check(CheckDefinition.of(new CheckAction.Http(
                                 "https://a/",

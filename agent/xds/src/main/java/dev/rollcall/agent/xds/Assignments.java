@@ -57,10 +57,7 @@ final class Assignments {
                 distinct.merge(
                         new Socket(address, instance.port()),
                         new Endpoint(
-                                NetUtil.toAddressString(address),
-                                instance.port(),
-                                zone,
-                                Math.max(1, instance.effectiveWeight())),
+                                NetUtil.toAddressString(address), instance.port(), zone, instance.effectiveWeight()),
                         (first, same) -> new Endpoint(
                                 first.address(), first.port(), first.zone(), first.weight() + same.weight()));
             }

@@ -6,7 +6,7 @@ import com.google.protobuf.Parser;
 import com.google.protobuf.WireFormat;
 import dev.rollcall.agent.xds.XdsProto.DiscoveryRequest;
 import dev.rollcall.net.GrpcStatus;
-import dev.rollcall.registry.dns.DerivedLabel;
+import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.model.DnsLabel;
 import java.io.IOException;
 
@@ -76,6 +76,6 @@ final class Requests {
 
     /** Returns the service of a resource. gRPC asks for its target, which may have a port. Consul's names of services work too. */
     static String service(String name) {
-        return DnsLabel.isLegal(name) ? name : DerivedLabel.of(name.replaceFirst("(?<=.):\\d{1,5}$", ""));
+        return DnsLabel.isLegal(name) ? name : Labels.of(name.replaceFirst("(?<=.):\\d{1,5}$", ""));
     }
 }

@@ -81,6 +81,9 @@ final class HealthCheck {
     }
 
     private ResultSource sourceOf(CheckDefinition check) {
+        if (check.action() instanceof CheckAction.Fixed) {
+            return new ReportTimer(loop, ReportTimer.NEVER, this::expired);
+        }
         return check.action() instanceof CheckAction.Ttl reports
                 ? new ReportTimer(loop, reports.ttl(), this::expired)
                 : new ProbeSchedule(loop, probes.of(check), check.interval().toMillis(), this::handleResult);
@@ -234,8 +237,8 @@ final class HealthCheck {
             return null;
         }
         // A command that lives has one more TTL to reach an agent that was restarted.
-        return definition.isHeartbeatOfRun() && definition.action() instanceof CheckAction.Ttl heartbeat
-                ? heartbeat.ttl()
+        return definition.action() instanceof CheckAction.Ttl reports && reports.heartbeat()
+                ? reports.ttl()
                 : definition.deregisterAfter();
     }
 

@@ -8,6 +8,9 @@ import java.util.function.Consumer;
 
 /** Fails a check whose service has not reported its status within the TTL. */
 final class ReportTimer implements ResultSource {
+    /** The TTL of a status that does not expire. */
+    static final Duration NEVER = Duration.ofMillis(Long.MAX_VALUE);
+
     /** A timer that is later than this ran after a stall of the agent, which could not receive reports meanwhile. */
     private static final long MAX_LATE_MS = 1_000;
 
@@ -58,6 +61,9 @@ final class ReportTimer implements ResultSource {
     }
 
     private void expireAfter(long delayMs) {
+        if (ttl.equals(NEVER)) {
+            return;
+        }
         loop.cancel(timer);
         long startNanos = loop.nanoTime();
         timer = loop.after(delayMs, () -> {

@@ -73,11 +73,11 @@ final class SharedTexts {
                 .details(new InstanceDetails(
                         details.reason(),
                         checks,
-                        held.apply(details.consul()),
+                        details.attributes().mapTexts(held),
                         agentAddress,
                         details.users(),
                         details.override(),
-                        details.external(),
+                        details.origin(),
                         held.apply(details.node())))
                 .build();
     }
@@ -121,7 +121,7 @@ final class SharedTexts {
         List<String> texts = new ArrayList<>(instance.tags());
         texts.add(instance.service());
         texts.add(instance.zone());
-        texts.add(instance.details().consul());
+        texts.addAll(instance.details().attributes().texts());
         texts.add(instance.details().node());
         instance.meta().forEach((key, value) -> {
             texts.add(key);

@@ -281,8 +281,10 @@ public sealed interface CheckAction {
      * Reports by the service itself. Without one for longer than the TTL, the check is critical.
      *
      * @param ttl maximum time between two reports
+     * @param heartbeat whether the reports show that the registering process lives. The instance is deregistered when the check
+     *     has been critical for one more TTL
      */
-    record Ttl(Duration ttl) implements CheckAction {
+    record Ttl(Duration ttl, boolean heartbeat) implements CheckAction {
         private static final Duration MIN_TTL = Duration.ofSeconds(1);
         private static final Duration MAX_TTL = Duration.ofDays(3_650);
 
@@ -291,6 +293,10 @@ public sealed interface CheckAction {
                 throw new InvalidServiceException(
                         "check ttl of " + ttl.toMillis() + "ms is out of range: use 1s to 87600h");
             }
+        }
+
+        public Ttl(Duration ttl) {
+            this(ttl, false);
         }
 
         @Override
@@ -302,11 +308,19 @@ public sealed interface CheckAction {
         public String target() {
             return "ttl " + (ttl.toMillisPart() == 0 ? ttl.toSeconds() + "s" : ttl.toMillis() + "ms");
         }
+    }
 
-        /** The longest TTL stands for a status that stays until it is set again. */
+    /** A status that the definition of an external service sets: the initial status of the check, with its notes as output. */
+    record Fixed() implements CheckAction {
+        /** Records show the type that all releases know. */
         @Override
-        public String publicTarget() {
-            return ttl.equals(MAX_TTL) ? "fixed status" : target();
+        public Type type() {
+            return Type.TTL;
+        }
+
+        @Override
+        public String target() {
+            return "fixed status";
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.rollcall.registry.model;
 
 import java.time.Duration;
+import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -163,9 +164,17 @@ public record CheckDefinition(
         return of(CheckAction.tcp(hostPort, null));
     }
 
-    /** Whether {@code rollcall run} or the Java library renews this check while it lives. Known by its name, which every release accepts. */
+    /** Whether this check has the name by which {@code rollcall run} and the library of 0.2.0 mark their heartbeat. */
     public boolean isHeartbeatOfRun() {
         return action instanceof CheckAction.Ttl && (name.equals("rollcall run") || name.equals("rollcall library"));
+    }
+
+    /** Translates the name of {@link #isHeartbeatOfRun} to {@link CheckAction.Ttl#heartbeat}, for what 0.2.0 has sent or saved. */
+    @API(status = API.Status.INTERNAL)
+    public CheckDefinition withHeartbeatByName() {
+        return isHeartbeatOfRun() && action instanceof CheckAction.Ttl reports
+                ? toBuilder().action(new CheckAction.Ttl(reports.ttl(), true)).build()
+                : this;
     }
 
     /** Returns a builder with the values of this definition. */

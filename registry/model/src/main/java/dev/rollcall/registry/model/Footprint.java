@@ -14,7 +14,7 @@ public final class Footprint {
     private static final int STRING_BYTES = 44;
     /** An instance with its details and its place in a table. */
     private static final int INSTANCE_BYTES = 400;
-    /** The same for an instance that shares its texts, measured: 170 bytes, and its place in the indexes of queries. */
+    /** The same for an instance that shares its texts, measured: 200 bytes, and its place in the indexes of queries. */
     private static final int SHARING_INSTANCE_BYTES = 280;
     /** The names of the fields of an instance in JSON. */
     private static final int JSON_BYTES = 200;
@@ -61,7 +61,9 @@ public final class Footprint {
         long json = JSON_BYTES
                 + 3L * references
                 + JsonSize.of(instance.zone())
-                + JsonSize.of(details.consul())
+                + of(details.attributes())
+                + JsonSize.of(details.attributes().name())
+                + JsonSize.of(details.attributes().id())
                 + JsonSize.of(details.node());
         for (String tag : instance.tags()) {
             json += JsonSize.of(tag);
@@ -80,7 +82,8 @@ public final class Footprint {
         InstanceDetails details = instance.details();
         long bytes = INSTANCE_BYTES
                 + of(instance.service(), instance.id(), instance.address(), instance.zone())
-                + of(instance.agent().id(), details.agentAddress(), details.reason(), details.consul(), details.node())
+                + of(instance.agent().id(), details.agentAddress(), details.reason(), details.node())
+                + of(details.attributes())
                 + of(instance.tags(), instance.meta())
                 + of(details.users())
                 + of(details.override());
@@ -88,6 +91,10 @@ public final class Footprint {
             bytes += ENTRY_BYTES + of(check.id(), check.name(), check.type(), check.output());
         }
         return bytes;
+    }
+
+    static long of(ServiceAttributes attributes) {
+        return of(attributes.texts().toArray(String[]::new));
     }
 
     private static long of(InstanceUsers users) {
@@ -104,8 +111,8 @@ public final class Footprint {
     }
 
     static long of(ServiceDefinition service) {
-        long bytes =
-                RUNNING_BYTES + COPIES * (of(service.zone(), service.consul()) + of(service.tags(), service.meta()));
+        long bytes = RUNNING_BYTES
+                + COPIES * (of(service.zone()) + of(service.attributes()) + of(service.tags(), service.meta()));
         for (CheckDefinition check : service.checks()) {
             bytes += RUNNING_BYTES + of(check.id(), check.name(), check.notes(), check.target()) + of(check.action());
         }

@@ -1,7 +1,5 @@
 package dev.rollcall.registry.model;
 
-import io.netty.util.NetUtil;
-import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Map;
 
@@ -77,7 +75,33 @@ public record Instance(
                 .meta(definition.meta())
                 .weight(definition.weight())
                 .ttlSeconds(definition.ttlSeconds())
+                .details(InstanceDetails.NONE.withAttributes(definition.attributes()))
                 .build();
+    }
+
+    /** Returns a builder with the values of this instance. */
+    public Builder toBuilder() {
+        return builder(service, id, agent)
+                .address(address, port)
+                .status(status)
+                .zone(zone)
+                .tags(tags)
+                .meta(meta)
+                .weight(weight)
+                .ttlSeconds(ttlSeconds)
+                .details(details);
+    }
+
+    /** Returns the name of the service as registered. {@link #service} is its label. */
+    public String registeredName() {
+        return details.attributes().name().isEmpty()
+                ? service
+                : details.attributes().name();
+    }
+
+    /** Returns the id as registered, which need not be unique among agents. {@link #id} is its label. */
+    public String registeredId() {
+        return details.attributes().id().isEmpty() ? id : details.attributes().id();
     }
 
     /** Returns the instance with other details. */
@@ -97,24 +121,15 @@ public record Instance(
         return port == 0 ? address : new HostPort(address, port).toString();
     }
 
-    /** Whether the instance may receive traffic. Records can have an invalid IPv6 address, which gateways reject. */
+    /** Whether the instance may receive traffic. */
     public boolean isEndpoint() {
-        return status.getsTraffic() && (address.indexOf(':') < 0 || NetUtil.isValidIpV6Address(address));
+        return Traffic.weightOf(this) > 0;
     }
 
-    /**
-     * Returns the weight in the current status, 0 to 65535. It differs from {@link #weight} in status {@code warning}, if the
-     * instance was registered with Consul's {@code Weights}, whose 1 is the default weight.
-     */
+    /** Returns the weight in the current status, 1 to 65535. See {@link StatusWeights}. */
     public int effectiveWeight() {
-        if (status == Status.WARNING
-                && !details.consul().isEmpty()
-                && new JsonObject(details.consul()).getValue("weights") instanceof JsonObject weights
-                && weights.getValue("Warning") instanceof Number warning) {
-            long scaled = (long) warning.intValue() * ServiceDefinition.DEFAULT_WEIGHT;
-            return (int) Math.max(0, Math.min(scaled, ServiceLimits.MAX_WEIGHT));
-        }
-        return weight;
+        int current = Traffic.weightOf(this);
+        return current > 0 ? current : weight;
     }
 
     /** Returns an estimate of the memory that the instance takes in a table. Reads all its texts. */

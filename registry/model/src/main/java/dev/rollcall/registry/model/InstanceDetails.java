@@ -3,26 +3,24 @@ package dev.rollcall.registry.model;
 import java.util.List;
 
 /**
- * Parts of an instance record that explain its status or belong to one API. They do not affect which instances receive
- * traffic.
+ * The parts of an instance record beside its address and status.
  *
  * @param reason why the instance has its status: the first line of a check's output, or what an operator has given;
  *     empty for none
  * @param checks status of each health check. The current output is not included, because it changes with each probe
- * @param consul attributes that only the Consul API knows, as a JSON object; empty for none
+ * @param attributes from the definition; the weights include the override
  * @param agentAddress host name or IP address of the agent that wrote the record; empty if it is unknown
  * @param override what operators have set; status, weight and tags of the instance include it
- * @param external whether the instance has no agent and no lease: its definition is in the store
  * @param node the metadata and the checks of its host, as {@link NodeState#encode} returns them; the status includes these checks
  */
 public record InstanceDetails(
         String reason,
         List<CheckSummary> checks,
-        String consul,
+        ServiceAttributes attributes,
         String agentAddress,
         InstanceUsers users,
         InstanceOverride override,
-        boolean external,
+        InstanceOrigin origin,
         String node) {
     public static final InstanceDetails NONE = new InstanceDetails("", List.of(), "");
 
@@ -31,6 +29,28 @@ public record InstanceDetails(
         if (!agentAddress.isEmpty()) {
             agentAddress = HostPort.requireHost("agent address", agentAddress);
         }
+    }
+
+    /** @deprecated start from {@link #NONE} */
+    @Deprecated(since = "0.3.0")
+    public InstanceDetails(
+            String reason,
+            List<CheckSummary> checks,
+            String consul,
+            String agentAddress,
+            InstanceUsers users,
+            InstanceOverride override,
+            boolean external,
+            String node) {
+        this(
+                reason,
+                checks,
+                AttributesJson.withConsul(ServiceAttributes.NONE, consul),
+                agentAddress,
+                users,
+                override,
+                external ? InstanceOrigin.EXTERNAL : InstanceOrigin.AGENT,
+                node);
     }
 
     /** Creates the details of an instance of an agent, without an override. */
@@ -49,13 +69,39 @@ public record InstanceDetails(
         this(reason, checks, consul, "");
     }
 
+    /** @deprecated use {@link #attributes} */
+    @Deprecated(since = "0.3.0")
+    public String consul() {
+        return AttributesJson.consulText(attributes);
+    }
+
+    public boolean external() {
+        return origin == InstanceOrigin.EXTERNAL;
+    }
+
+    public InstanceDetails withChecks(List<CheckSummary> newChecks) {
+        return new InstanceDetails(reason, newChecks, attributes, agentAddress, users, override, origin, node);
+    }
+
+    public InstanceDetails withAttributes(ServiceAttributes newAttributes) {
+        return new InstanceDetails(reason, checks, newAttributes, agentAddress, users, override, origin, node);
+    }
+
+    public InstanceDetails withUsers(InstanceUsers newUsers) {
+        return new InstanceDetails(reason, checks, attributes, agentAddress, newUsers, override, origin, node);
+    }
+
+    public InstanceDetails withOverride(InstanceOverride newOverride) {
+        return new InstanceDetails(reason, checks, attributes, agentAddress, users, newOverride, origin, node);
+    }
+
     /** Returns the details with another reason. */
     public InstanceDetails withReason(String newReason) {
-        return new InstanceDetails(newReason, checks, consul, agentAddress, users, override, external, node);
+        return new InstanceDetails(newReason, checks, attributes, agentAddress, users, override, origin, node);
     }
 
     /** Returns the details with another address of the agent; empty for none. */
     public InstanceDetails withAgentAddress(String host) {
-        return new InstanceDetails(reason, checks, consul, host, users, override, external, node);
+        return new InstanceDetails(reason, checks, attributes, host, users, override, origin, node);
     }
 }

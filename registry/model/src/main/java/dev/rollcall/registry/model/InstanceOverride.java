@@ -71,7 +71,7 @@ public record InstanceOverride(Map<Part, Origin> parts, int weight, List<String>
         parts = Map.copyOf(parts);
         weight = parts.containsKey(Part.WEIGHT) ? weight : 0;
         tags = parts.containsKey(Part.TAGS) ? List.copyOf(tags) : List.of();
-        ServiceLimits.require("", parts.containsKey(Part.WEIGHT) ? weight : 1, tags, Map.of(), "");
+        ServiceLimits.require("", parts.containsKey(Part.WEIGHT) ? weight : 1, tags, Map.of(), ServiceAttributes.NONE);
         if (tags.contains("") || tags.stream().mapToLong(String::length).sum() > MAX_TAG_CHARACTERS) {
             throw new InvalidServiceException(
                     "tags must not be empty, and have at most " + MAX_TAG_CHARACTERS + " characters together");
@@ -142,37 +142,17 @@ public record InstanceOverride(Map<Part, Origin> parts, int weight, List<String>
 
     /** Returns an instance with this override, its weight and its tags. The status stays. */
     public Instance applyTo(Instance own) {
-        InstanceDetails details = own.details();
-        String consul = details.consul();
-        if (weight != 0 && !consul.isEmpty()) {
-            JsonObject attributes = new JsonObject(consul);
-            if (attributes.getValue("weights") instanceof JsonObject weights) {
-                weights.put("Passing", Math.max(1, Math.round(weight / (float) ServiceDefinition.DEFAULT_WEIGHT)));
-                consul = attributes.encode();
-            }
+        ServiceAttributes attributes = own.details().attributes();
+        StatusWeights weights = attributes.weights();
+        if (weight != 0 && weights != null) {
+            attributes = attributes.withWeights(weights.overriddenBy(weight));
         }
-        return new Instance(
-                own.service(),
-                own.id(),
-                own.address(),
-                own.port(),
-                own.status(),
-                own.zone(),
+        return own.toBuilder()
                 // No agent would accept a record above the limit.
-                parts.containsKey(Part.TAGS) && ServiceLimits.fitTogether(tags, own.meta()) ? tags : own.tags(),
-                own.meta(),
-                weight == 0 ? own.weight() : weight,
-                own.ttlSeconds(),
-                own.agent(),
-                new InstanceDetails(
-                        details.reason(),
-                        details.checks(),
-                        consul,
-                        details.agentAddress(),
-                        details.users(),
-                        this,
-                        details.external(),
-                        details.node()));
+                .tags(parts.containsKey(Part.TAGS) && ServiceLimits.fitTogether(tags, own.meta()) ? tags : own.tags())
+                .weight(weight == 0 ? own.weight() : weight)
+                .details(own.details().withAttributes(attributes).withOverride(this))
+                .build();
     }
 
     /** Encodes an override that is not empty. The fields of its {@link #leading} origin are repeated for displays. */
@@ -195,6 +175,6 @@ public record InstanceOverride(Map<Part, Origin> parts, int weight, List<String>
      * @throws InvalidServiceException if a field is invalid
      */
     public static InstanceOverride decode(JsonObject json) {
-        return RecordDecoder.override(json);
+        return new RecordDecoder(json).override();
     }
 }

@@ -1,6 +1,5 @@
 package dev.rollcall.registry.model;
 
-import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.Map;
@@ -67,10 +66,8 @@ public final class InstanceRecord {
         if (!details.node().isEmpty()) {
             record.put("node", new JsonObject(details.node()));
         }
-        if (!details.consul().isEmpty()) {
-            record.put("consul", new JsonObject(details.consul()));
-        }
-        return record;
+        JsonObject consul = AttributesJson.consul(details.attributes());
+        return AttributesJson.store(details.attributes(), consul.isEmpty() ? record : record.put("consul", consul));
     }
 
     /** Marks an encoded record as left by an agent that stops with a handover. */
@@ -96,7 +93,7 @@ public final class InstanceRecord {
 
     /** Encodes the record without agent and TTL and with its current weight, as lookup responses contain it. */
     public static JsonObject publicView(Instance instance) {
-        return new JsonObject()
+        JsonObject view = new JsonObject()
                 .put("service", instance.service())
                 .put("id", instance.id())
                 .put("address", instance.address())
@@ -106,6 +103,7 @@ public final class InstanceRecord {
                 .put("tags", new JsonArray(instance.tags()))
                 .put("meta", json(instance.meta()))
                 .put("weight", instance.effectiveWeight());
+        return AttributesJson.show(instance.details().attributes(), view);
     }
 
     /** Encodes the value of the endpoint key. */
@@ -137,14 +135,10 @@ public final class InstanceRecord {
         }
         Instance instance;
         try {
-            JsonSize.require("it", value);
-            instance = RecordDecoder.decode(new JsonObject(value));
+            instance = RecordDecoder.decode(JsonReader.parseObject("it", value));
         } catch (InvalidServiceException invalid) {
             throw new InvalidServiceException(
                     "record " + key + " is not a valid instance record: " + invalid.getMessage());
-        } catch (DecodeException malformed) {
-            throw new InvalidServiceException(
-                    "record " + key + " is not a valid instance record: it is no JSON object");
         }
         if (!key.equals(instanceKey(instance.service(), instance.id()))) {
             throw new InvalidServiceException("record " + key + " does not match its key: it contains "

@@ -1,6 +1,5 @@
 package dev.rollcall.registry.model;
 
-import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.Collections;
@@ -143,15 +142,11 @@ public record NodeState(
      * @throws InvalidServiceException if the text is not valid
      */
     public static NodeState decode(String text) {
-        try {
-            return text.isEmpty() ? NONE : decode(new JsonObject(text));
-        } catch (DecodeException malformed) {
-            throw new InvalidServiceException("node has to be an object");
-        }
+        return text.isEmpty() ? NONE : decode(JsonReader.parseObject("node", text));
     }
 
     /** @throws InvalidServiceException if a field is not valid */
     public static NodeState decode(JsonObject json) {
-        return json.isEmpty() ? NONE : RecordDecoder.node(json);
+        return json.isEmpty() ? NONE : new RecordDecoder(json).node();
     }
 }

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.model;
 
+import dev.rollcall.net.text.Labels;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -9,12 +10,14 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Defines a local service that the agent registers. {@link #at} fills in a missing id, address and check, and missing
  * check ids.
  *
+ * @param name the label of the service, see {@link #registeredAs}
  * @param id unique among the instances of the service; null to derive it from name, address and port
  * @param address host name or IP address that the service listens on; null for the agent's address
  * @param port 1 to 65535; 0 for none, if {@code portCheck} is false
@@ -23,7 +26,6 @@ import org.jspecify.annotations.Nullable;
  * @param ttlSeconds how long the instance stays registered after its agent stops renewing the lease
  * @param checks health checks; the worst status counts
  * @param portCheck whether a service without checks gets a TCP check on its port; if not, it is always passing
- * @param consul see {@link InstanceDetails#consul}
  */
 @SuppressWarnings("InlineMeSuggester")
 public record ServiceDefinition(
@@ -38,7 +40,7 @@ public record ServiceDefinition(
         int ttlSeconds,
         List<CheckDefinition> checks,
         boolean portCheck,
-        String consul) {
+        ServiceAttributes attributes) {
     public static final int DEFAULT_WEIGHT = 100;
     public static final int DEFAULT_TTL_SECONDS = 10;
     public static final int MIN_TTL_SECONDS = 2;
@@ -59,7 +61,8 @@ public record ServiceDefinition(
             HostPort.requirePort("service port", port);
         }
         ServiceLimits.requireShortPairs(meta);
-        ServiceLimits.require(zone, weight, tags, meta, consul);
+        attributes = attributes.ofService(name);
+        ServiceLimits.require(zone, weight, tags, meta, attributes);
         tags.forEach(tag -> requireFilled("tag", tag));
         tags = List.copyOf(tags);
         meta.keySet().forEach(key -> requireFilled("metadata key", key));
@@ -93,6 +96,71 @@ public record ServiceDefinition(
         this(name, id, address, port, zone, weight, tags, meta, ttlSeconds, checks, true, "");
     }
 
+    /** @deprecated use {@link #named} */
+    @Deprecated(since = "0.3.0")
+    public ServiceDefinition(
+            String name,
+            @Nullable String id,
+            @Nullable String address,
+            int port,
+            String zone,
+            int weight,
+            List<String> tags,
+            Map<String, String> meta,
+            int ttlSeconds,
+            List<CheckDefinition> checks,
+            boolean portCheck,
+            String consul) {
+        this(
+                name,
+                id,
+                address,
+                port,
+                zone,
+                weight,
+                tags,
+                meta,
+                ttlSeconds,
+                checks,
+                portCheck,
+                AttributesJson.withConsul(ServiceAttributes.NONE, consul));
+    }
+
+    /** Like {@link #named}, for a name that need not be a DNS label, such as {@code Order_Service}. Keys use a derived label. */
+    public static Builder registeredAs(String name) {
+        return new Builder(labelOf("service name", name)).attributes(none -> none.withNames(name, ""));
+    }
+
+    private static String labelOf(String what, String name) {
+        try {
+            return Labels.of(Labels.requireName(what, name));
+        } catch (IllegalArgumentException invalid) {
+            throw new InvalidServiceException(String.valueOf(invalid.getMessage()));
+        }
+    }
+
+    /** See {@link Instance#registeredId}. The definition must have an id. */
+    public String registeredId() {
+        return attributes.id().isEmpty() ? Objects.requireNonNull(id) : attributes.id();
+    }
+
+    /** Returns a builder with the values of this definition. */
+    public Builder toBuilder() {
+        Builder copy = new Builder(name)
+                .id(id)
+                .address(address)
+                .port(port)
+                .zone(zone)
+                .weight(weight)
+                .checks(checks);
+        copy.tags.addAll(tags);
+        copy.meta.putAll(meta);
+        copy.ttlSeconds = ttlSeconds;
+        copy.portCheck = portCheck;
+        copy.attributes = attributes;
+        return copy;
+    }
+
     /** Returns a builder with default values. */
     public static Builder named(String name) {
         return new Builder(name);
@@ -110,19 +178,12 @@ public record ServiceDefinition(
                 ? List.of(
                         CheckDefinition.tcp(new HostPort(host, port).toString()).build())
                 : checks;
-        return new ServiceDefinition(
-                name,
-                instance,
-                host,
-                port,
-                zone,
-                weight,
-                tags,
-                meta,
-                ttlSeconds,
-                withIds(instance, probes),
-                portCheck,
-                consul);
+        return toBuilder()
+                .id(instance)
+                .address(host)
+                .checks(withIds(instance, probes))
+                .attributes(given -> address == null ? given.withAddressInherited(true) : given)
+                .build();
     }
 
     /** Returns an estimate of the memory that an agent needs to register and check the service. Reads all its texts. */
@@ -132,20 +193,24 @@ public record ServiceDefinition(
 
     /** Returns the definition with another address. */
     public ServiceDefinition withAddress(String host) {
-        return new ServiceDefinition(
-                name, id, host, port, zone, weight, tags, meta, ttlSeconds, checks, portCheck, consul);
+        return toBuilder().address(host).build();
     }
 
-    /** Returns the definition with other attributes of the Consul API. */
+    /** @deprecated use {@link #attributes} */
+    @Deprecated(since = "0.3.0")
+    public String consul() {
+        return AttributesJson.consulText(attributes);
+    }
+
+    /** @deprecated use {@link #toBuilder} and {@link Builder#attributes} */
+    @Deprecated(since = "0.3.0")
     public ServiceDefinition withConsul(String json) {
-        return new ServiceDefinition(
-                name, id, address, port, zone, weight, tags, meta, ttlSeconds, checks, portCheck, json);
+        return toBuilder().consul(json).build();
     }
 
     /** Returns the definition with other checks. */
     public ServiceDefinition withChecks(List<CheckDefinition> newChecks) {
-        return new ServiceDefinition(
-                name, id, address, port, zone, weight, tags, meta, ttlSeconds, newChecks, portCheck, consul);
+        return toBuilder().checks(newChecks).build();
     }
 
     /** Returns the definition with an id for each check, as {@link #at} sets them. The definition must have an id. */
@@ -210,7 +275,7 @@ public record ServiceDefinition(
         private int weight = DEFAULT_WEIGHT;
         private int ttlSeconds = DEFAULT_TTL_SECONDS;
         private boolean portCheck = true;
-        private String consul = "";
+        private ServiceAttributes attributes = ServiceAttributes.NONE;
 
         private Builder(String name) {
             this.name = name;
@@ -218,6 +283,13 @@ public record ServiceDefinition(
 
         public Builder id(@Nullable String newId) {
             id = newId;
+            return this;
+        }
+
+        /** Sets an id that need not be a DNS label. */
+        public Builder registeredId(String given) {
+            id = labelOf("service id", given);
+            attributes = attributes.withNames(attributes.name(), given.equals(id) ? "" : given);
             return this;
         }
 
@@ -269,6 +341,12 @@ public record ServiceDefinition(
             return this;
         }
 
+        private Builder checks(List<CheckDefinition> all) {
+            checks.clear();
+            checks.addAll(all);
+            return this;
+        }
+
         /** Builds a check and adds it. */
         public Builder check(CheckDefinition.Builder check) {
             return check(check.build());
@@ -280,15 +358,20 @@ public record ServiceDefinition(
             return this;
         }
 
-        /** Sets the attributes that only the Consul API knows, as a JSON object. */
-        public Builder consul(String json) {
-            consul = json;
+        public Builder attributes(UnaryOperator<ServiceAttributes> change) {
+            attributes = change.apply(attributes);
             return this;
+        }
+
+        /** @deprecated use {@link #attributes} */
+        @Deprecated(since = "0.3.0")
+        public Builder consul(String json) {
+            return attributes(given -> AttributesJson.withConsul(given, json));
         }
 
         public ServiceDefinition build() {
             return new ServiceDefinition(
-                    name, id, address, port, zone, weight, tags, meta, ttlSeconds, checks, portCheck, consul);
+                    name, id, address, port, zone, weight, tags, meta, ttlSeconds, checks, portCheck, attributes);
         }
     }
 }

@@ -21,7 +21,8 @@ final class ServiceLimits {
 
     private ServiceLimits() {}
 
-    static void require(String zone, int weight, List<String> tags, Map<String, String> meta, String consul) {
+    static void require(
+            String zone, int weight, List<String> tags, Map<String, String> meta, ServiceAttributes attributes) {
         requireLength("zone", zone, MAX_TEXT);
         if (weight < 1 || weight > MAX_WEIGHT) {
             throw new InvalidServiceException(
@@ -33,7 +34,9 @@ final class ServiceLimits {
             throw new InvalidServiceException("tags and metadata have " + characters(tags, meta)
                     + " characters: use at most " + MAX_TAG_AND_META_CHARACTERS + " together");
         }
-        if (consul.length() > MAX_DETAIL_CHARACTERS) {
+        // Releases limit the encoded text, which only long texts can bring near the limit.
+        if (Footprint.of(attributes) > MAX_DETAIL_CHARACTERS / 2
+                && AttributesJson.consulText(attributes).length() > MAX_DETAIL_CHARACTERS) {
             throw new InvalidServiceException(
                     "tagged addresses, weights and other attributes of the Consul API are too long: use at most "
                             + MAX_DETAIL_CHARACTERS + " characters");

@@ -198,7 +198,7 @@ class InstanceRecordTest {
                 .address("h")
                 .port(1)
                 .zone(text + "zz")
-                .consul(JsonObject.of("id", "x".repeat(8_180)).encode());
+                .attributes(none -> none.withNames("", "x".repeat(8_180)));
         IntStream.range(10, 74).forEach(i -> service.tag(text + i).meta(text + i, text + i));
         List<CheckSummary> checks = IntStream.range(10, 26)
                 .mapToObj(i -> new CheckSummary(text + i, "x".repeat(8_256), "command", Status.CRITICAL))
@@ -207,7 +207,8 @@ class InstanceRecordTest {
                 check -> service.check(CheckDefinition.tcp("h:1").id(check.id()).name(text + "nn")));
         ServiceDefinition definition = service.build();
         Instance largest = Instance.of(definition, Status.CRITICAL, new AgentIdentity("n1", 1))
-                .withDetails(new InstanceDetails("x".repeat(8_600), checks, definition.consul()));
+                .withDetails(
+                        new InstanceDetails("x".repeat(8_600), checks, "").withAttributes(definition.attributes()));
 
         assertEquals(
                 largest,

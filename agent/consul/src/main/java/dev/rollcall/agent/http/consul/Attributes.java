@@ -1,6 +1,6 @@
 package dev.rollcall.agent.http.consul;
 
-import dev.rollcall.registry.dns.DerivedLabel;
+import dev.rollcall.registry.model.ServiceAttributes;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -9,14 +9,10 @@ import java.util.stream.Collectors;
 
 /**
  * Attributes of an instance that only Consul knows, as stored in {@link
- * dev.rollcall.registry.model.InstanceDetails#consul}. Any client can write to the store, so values of an unexpected type
+ * dev.rollcall.registry.model.ServiceAttributes#consulExtension}. Any client can write to the store, so values of an unexpected type
  * are ignored.
  */
 record Attributes(JsonObject json) {
-    /** Name as registered, if the registry has a derived label. */
-    static final String NAME = "name";
-    /** Id as registered; unique on its agent. */
-    static final String ID = "id";
 
     /** Whether an external service says that it speaks the protocol of Consul's mesh. It has no effect. */
     static final String CONNECT_NATIVE = "connectNative";
@@ -29,12 +25,12 @@ record Attributes(JsonObject json) {
 
     static final String REGION = "region";
     static final String TAGGED_ADDRESSES = "taggedAddresses";
-    static final String WEIGHTS = "weights";
     static final String ENABLE_TAG_OVERRIDE = "enableTagOverride";
 
     private static final Attributes NONE = new Attributes(new JsonObject());
 
-    static Attributes parse(String text) {
+    static Attributes of(ServiceAttributes attributes) {
+        String text = attributes.consulExtension();
         if (text.isEmpty()) {
             return NONE;
         }
@@ -47,12 +43,6 @@ record Attributes(JsonObject json) {
 
     String text(String key, String defaultValue) {
         return json.getValue(key) instanceof String text && !text.isEmpty() ? text : defaultValue;
-    }
-
-    /** Returns the name that a service was registered with. Only the key of a record is proof, so another service's name is ignored. */
-    String name(String service) {
-        String claimed = text(NAME, service);
-        return claimed.equals(service) || DerivedLabel.of(claimed).equals(service) ? claimed : service;
     }
 
     /** Returns the named ports, with the types that clients expect. */
@@ -72,8 +62,8 @@ record Attributes(JsonObject json) {
     }
 
     /** Returns the ids of the {@link #RENUMBERED} checks by their former ids. */
-    Map<String, String> renumberedChecks() {
-        String prefix = "service:" + text(ID, "") + ":";
+    Map<String, String> renumberedChecks(String serviceId) {
+        String prefix = "service:" + serviceId + ":";
         return object(RENUMBERED, new JsonObject()).stream()
                 .collect(Collectors.toMap(each -> prefix + each.getKey(), each -> prefix + each.getValue()));
     }

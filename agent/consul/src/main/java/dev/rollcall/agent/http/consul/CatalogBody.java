@@ -54,7 +54,7 @@ record CatalogBody(
         body.ignore("Locality");
         body.refuseUnread();
         String serviceId = service != null
-                ? Attributes.parse(service.consul()).text(Attributes.ID, "")
+                ? service.registeredId()
                 : given.stream()
                         .map(check -> check.text("ServiceID"))
                         .filter(id -> !id.isEmpty())
@@ -102,11 +102,17 @@ record CatalogBody(
             }
         });
         ServiceDefinition service = ServiceBody.parse(new JsonBody(json), node);
-        return isNative
-                ? service.withConsul(new JsonObject(service.consul())
-                        .put(Attributes.CONNECT_NATIVE, true)
-                        .encode())
-                : service;
+        if (!isNative) {
+            return service;
+        }
+        String extension = Attributes.of(service.attributes())
+                .json()
+                .copy()
+                .put(Attributes.CONNECT_NATIVE, true)
+                .encode();
+        return service.toBuilder()
+                .attributes(given -> given.withConsulExtension(extension))
+                .build();
     }
 
     /** A check with a definition is run; one without has the status that the client sets. */

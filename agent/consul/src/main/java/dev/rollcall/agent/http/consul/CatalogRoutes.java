@@ -12,9 +12,9 @@ import dev.rollcall.agent.http.consul.query.Schema;
 import dev.rollcall.agent.http.consul.query.TableQueries;
 import dev.rollcall.agent.http.consul.query.TableQueries.Elements;
 import dev.rollcall.agent.http.consul.query.Topic;
+import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.agents.NodeList;
 import dev.rollcall.registry.agents.Nodes;
-import dev.rollcall.registry.dns.DerivedLabel;
 import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.Lookup;
@@ -237,7 +237,7 @@ final class CatalogRoutes {
         } else {
             queries.list(
                     context,
-                    Topic.service(context, lookup, DerivedLabel.of(context.pathParam("name"))),
+                    Topic.service(context, lookup, Labels.of(context.pathParam("name"))),
                     elements,
                     found -> content.apply(nearFirst(context, found.view())));
         }

@@ -3,11 +3,11 @@ package dev.rollcall.agent.http.consul;
 import dev.rollcall.agent.access.Permit;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.common.JsonBody;
+import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.agents.AgentRecord;
 import dev.rollcall.registry.agents.ExternalNode;
 import dev.rollcall.registry.agents.NodeList;
 import dev.rollcall.registry.agents.Nodes;
-import dev.rollcall.registry.dns.DerivedLabel;
 import dev.rollcall.registry.local.ExternalNodes;
 import dev.rollcall.registry.local.ExternalService;
 import dev.rollcall.registry.local.ExternalServices;
@@ -177,7 +177,7 @@ final class ExternalRoutes {
 
     private Future<Instance> updateChecks(RoutingContext context, CatalogBody body) {
         String node = body.node().name();
-        String label = DerivedLabel.ofInstance(body.serviceId(), node);
+        String label = Labels.ofInstance(body.serviceId(), node);
         return owned(context, one -> one.node().equals(node) && one.id().equals(label))
                 .compose(found -> {
                     if (found.isEmpty()) {
@@ -230,13 +230,13 @@ final class ExternalRoutes {
         String checkId = serviceId.isEmpty() ? body.text("CheckID") : "";
         body.ignore("Address", "CheckID");
         body.refuseUnread();
-        String label = DerivedLabel.ofInstance(serviceId, node);
+        String label = Labels.ofInstance(serviceId, node);
         Permit permit = Permit.of(context);
         Predicate<CheckDefinition> named = check -> check.id().equals(checkId);
         // Consul's API shows the id of an instance that our own API has registered as it is.
         Predicate<ExternalService> wanted = one -> one.node().equals(node)
                 && (serviceId.isEmpty()
-                        || one.id().equals(one.definition().consul().isEmpty() ? serviceId : label))
+                        || one.id().equals(one.definition().attributes().id().isEmpty() ? serviceId : label))
                 && (checkId.isEmpty() || one.definition().checks().stream().anyMatch(named));
         respond(context, owned(context, wanted).compose(found -> {
             Future<?> all = Future.succeededFuture();

@@ -6,8 +6,8 @@ import dev.rollcall.agent.access.ToleratedRequests;
 import dev.rollcall.agent.http.Parameters;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.common.JsonBody;
+import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.Registry;
-import dev.rollcall.registry.dns.DerivedLabel;
 import dev.rollcall.registry.local.LocalNode;
 import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.local.LocalServices;
@@ -47,17 +47,12 @@ final class RegistrationRoutes {
         this.table = new TableSync(registry);
         this.agent = agent;
         // A saved service can have a label from another name of the agent, and a configured one has its own.
-        this.byLabel = services.index(service ->
-                Set.of(DerivedLabel.ofInstance(idOf(service.consul(), String.valueOf(service.id())), agent)));
+        this.byLabel = services.index(service -> Set.of(Labels.ofInstance(service.registeredId(), agent)));
         this.byCheck = services.index(
                 service -> service.checks().stream().map(CheckDefinition::id).collect(Collectors.toSet()));
-        this.byFormerCheck = services.index(
-                service -> Attributes.parse(service.consul()).renumberedChecks().keySet());
-    }
-
-    /** Returns the id that a service was registered with. */
-    private static String idOf(String attributes, String label) {
-        return Attributes.parse(attributes).text(Attributes.ID, label);
+        this.byFormerCheck = services.index(service -> Attributes.of(service.attributes())
+                .renumberedChecks(service.registeredId())
+                .keySet());
     }
 
     void register(RoutingContext context) {
@@ -244,9 +239,9 @@ final class RegistrationRoutes {
             if (renumbered.isEmpty()) {
                 return report(context, id, status, output);
             }
-            String current = Attributes.parse(
-                            renumbered.get(0).instance().details().consul())
-                    .renumberedChecks()
+            Instance owner = renumbered.get(0).instance();
+            String current = Attributes.of(owner.details().attributes())
+                    .renumberedChecks(owner.registeredId())
                     .getOrDefault(id, id);
             ToleratedRequests.of(context)
                     .accept("a report to " + id + " went to " + current + ", because Check counts before Checks");
@@ -283,13 +278,12 @@ final class RegistrationRoutes {
     }
 
     private Future<Instance> service(String id) {
-        return byLabel.apply(DerivedLabel.ofInstance(id, agent))
+        return byLabel.apply(Labels.ofInstance(id, agent))
                 .map(same -> same.stream()
                         // A saved service can have an id that the configuration got later.
                         .sorted(Comparator.comparing(LocalService::configured))
                         .map(LocalService::instance)
-                        .filter(instance ->
-                                idOf(instance.details().consul(), instance.id()).equals(id))
+                        .filter(instance -> instance.registeredId().equals(id))
                         .findFirst()
                         .orElseThrow(() -> new RejectedException(
                                 404,

@@ -1,12 +1,13 @@
 package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.agent.http.consul.common.JsonBody;
-import dev.rollcall.registry.dns.DerivedLabel;
+import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.model.StatusWeights;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -26,7 +27,7 @@ public final class ServiceBody {
 
     /**
      * Converts a service. The id, and a name that is not a DNS label, are replaced by derived ones and kept as {@link
-     * Attributes}.
+     * ServiceAttributes}.
      *
      * @param agent name of this agent
      * @throws InvalidServiceException if the definition is invalid or needs a part of Consul that is not supported
@@ -45,20 +46,20 @@ public final class ServiceBody {
         JsonArray ports = body.optional(() -> ports(body), new JsonArray());
         int defaultPort = ports.isEmpty() ? 0 : body.optional(() -> defaultPort(body), 0);
         int port = defaultPort == 0 ? body.number("Port") : defaultPort;
-        JsonObject attributes = attributes(body, name, id, port, defaultPort == 0 ? new JsonArray() : ports);
-        ServiceDefinition.Builder service = ServiceDefinition.named(DerivedLabel.of(name))
-                .id(DerivedLabel.ofInstance(id, agent))
+        JsonObject attributes = attributes(body, port, defaultPort == 0 ? new JsonArray() : ports);
+        ServiceDefinition.Builder service = ServiceDefinition.named(Labels.of(name))
+                .id(Labels.ofInstance(id, agent))
                 .address(body.text("Address").isEmpty() ? null : body.text("Address"))
                 .port(port)
                 .zone(new JsonBody(body.object("Locality")).text("Zone"))
                 .withoutPortCheck();
         body.texts("Tags").stream().filter(tag -> !tag.isEmpty()).distinct().forEach(service::tag);
         body.textMap("Meta").forEach(service::meta);
-        JsonObject weights = attributes.getJsonObject(Attributes.WEIGHTS);
+        StatusWeights weights = weights(body.part(body.object("Weights")));
         if (weights != null) {
-            service.weight(Math.min(MAX_WEIGHT, weights.getInteger("Passing") * ServiceEntry.WEIGHT_UNIT));
+            service.weight(StatusWeights.toWeight(weights.passing()));
         }
-        // For rollcall run: a unit of Consul's weights is too coarse.
+        // For rollcall run and the library of 0.2.0: a unit of Consul's weights is too coarse.
         if (body.number("RollcallWeight") != 0) {
             service.weight(body.number("RollcallWeight"));
         }
@@ -77,7 +78,11 @@ public final class ServiceBody {
         for (CheckDefinition each : parsed) {
             boolean starting = ofRun && each.initialStatus() == Status.CRITICAL;
             service.check(
-                    starting ? each.toBuilder().initialStatus(Status.STARTING).build() : each);
+                    starting
+                            ? each.withHeartbeatByName().toBuilder()
+                                    .initialStatus(Status.STARTING)
+                                    .build()
+                            : each.withHeartbeatByName());
         }
         // There are no ACLs. The others are fields of a service that the client has read.
         body.ignore("Token", "Service", "Datacenter", "ContentHash", "CreateIndex", "ModifyIndex");
@@ -86,7 +91,10 @@ public final class ServiceBody {
         if (!renumbered.isEmpty()) {
             attributes.put(Attributes.RENUMBERED, renumbered);
         }
-        return service.consul(attributes.encode()).build();
+        return service.attributes(none -> none.withNames(name, id)
+                        .withWeights(weights)
+                        .withConsulExtension(attributes.isEmpty() ? "" : attributes.encode()))
+                .build();
     }
 
     /** Release 7571685 counts {@code Check} after {@code Checks}. Its numbers stay valid unless another TTL check has them. */
@@ -155,7 +163,7 @@ public final class ServiceBody {
     }
 
     /** Returns the weights as Consul reports them; null if they are not set. */
-    private static @Nullable JsonObject weights(JsonBody weights) {
+    private static @Nullable StatusWeights weights(JsonBody weights) {
         int passing = weights.number("Passing");
         int warning = weights.number("Warning");
         weights.refuseUnread();
@@ -163,24 +171,16 @@ public final class ServiceBody {
             weights.refuseFault("Invalid Weights: use 1 to " + MAX_WEIGHT + ", for Warning also 0");
         }
         return weights.isSet()
-                ? new JsonObject()
-                        .put("Passing", Math.max(1, Math.min(passing, MAX_WEIGHT)))
-                        .put("Warning", Math.max(0, Math.min(warning, MAX_WEIGHT)))
+                ? new StatusWeights(
+                        Math.max(1, Math.min(passing, MAX_WEIGHT)), Math.max(0, Math.min(warning, MAX_WEIGHT)))
                 : null;
     }
 
     /** Returns the attributes that the registry does not have. */
-    private static JsonObject attributes(JsonBody body, String name, String id, int port, JsonArray ports) {
-        JsonObject attributes = new JsonObject().put(Attributes.ID, id);
-        if (!DerivedLabel.of(name).equals(name)) {
-            attributes.put(Attributes.NAME, name);
-        }
+    private static JsonObject attributes(JsonBody body, int port, JsonArray ports) {
+        JsonObject attributes = new JsonObject();
         if (!body.object("TaggedAddresses").isEmpty()) {
             attributes.put(Attributes.TAGGED_ADDRESSES, taggedAddresses(body));
-        }
-        JsonObject weights = weights(body.part(body.object("Weights")));
-        if (weights != null) {
-            attributes.put(Attributes.WEIGHTS, weights);
         }
         JsonBody locality = body.part(body.object("Locality"));
         String region = locality.text("Region");

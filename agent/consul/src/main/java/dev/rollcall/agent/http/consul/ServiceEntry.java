@@ -2,9 +2,13 @@ package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceDetails;
+import dev.rollcall.registry.model.ServiceAttributes;
+import dev.rollcall.registry.model.StatusWeights;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * An instance as Consul clients see it: a service on a node, with the name and id that it was registered with.
@@ -12,27 +16,27 @@ import java.util.List;
  * @param index index of the last change of its service
  */
 record ServiceEntry(Instance instance, Attributes attributes, Node node, long index) {
-    /** Weight of the registry that corresponds to Consul's default weight of 1. */
-    static final int WEIGHT_UNIT = 100;
 
-    private static final Attributes SERVER = new Attributes(JsonObject.of(Attributes.ID, Nodes.SERVICE));
+    private static final Attributes SERVER = new Attributes(new JsonObject());
 
     static ServiceEntry of(Instance instance, String datacenter, long index) {
         return new ServiceEntry(
-                instance, Attributes.parse(instance.details().consul()), Node.of(instance, datacenter, index), index);
+                instance, Attributes.of(instance.details().attributes()), Node.of(instance, datacenter, index), index);
     }
 
     /** Returns the entry of an agent that holds the store, in the service {@code consul}. */
     static ServiceEntry ofServer(Nodes.Server server, Node node) {
-        return new ServiceEntry(server.instance(), SERVER, node, node.index());
+        Instance member = server.instance();
+        InstanceDetails details = member.details().withAttributes(ServiceAttributes.NONE.withNames("", Nodes.SERVICE));
+        return new ServiceEntry(member.withDetails(details), SERVER, node, node.index());
     }
 
     String name() {
-        return attributes.name(instance.service());
+        return instance.registeredName();
     }
 
     String id() {
-        return attributes.text(Attributes.ID, instance.id());
+        return instance.registeredId();
     }
 
     /** Returns the checks of the service. */
@@ -149,10 +153,9 @@ record ServiceEntry(Instance instance, Attributes attributes, Node node, long in
     }
 
     private JsonObject weights() {
-        JsonObject stored = attributes.object(Attributes.WEIGHTS, new JsonObject());
-        int derived = Math.max(1, Math.round(instance.weight() / (float) WEIGHT_UNIT));
-        return JsonObject.of(
-                "Passing", stored.getInteger("Passing", derived), "Warning", stored.getInteger("Warning", 1));
+        StatusWeights weights = Objects.requireNonNullElse(
+                instance.details().attributes().weights(), StatusWeights.of(instance.weight()));
+        return JsonObject.of("Passing", weights.passing(), "Warning", weights.warning());
     }
 
     private JsonObject meta() {

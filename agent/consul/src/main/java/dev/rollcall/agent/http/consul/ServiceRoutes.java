@@ -11,10 +11,10 @@ import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.consul.query.Schema;
 import dev.rollcall.agent.http.consul.query.TableQueries;
 import dev.rollcall.agent.http.consul.query.TableQueries.Elements;
+import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.check.CheckView;
-import dev.rollcall.registry.dns.DerivedLabel;
 import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.model.Instance;
@@ -68,7 +68,7 @@ final class ServiceRoutes {
                     entry,
                     checks,
                     service.ownAddress()
-                            || service.instance().details().consul().isEmpty());
+                            || service.instance().details().attributes().id().isEmpty());
         }
 
         /** Includes those of the node. */
@@ -201,7 +201,7 @@ final class ServiceRoutes {
 
     /** The worst status of all instances of a service on this agent. */
     void healthByName(RoutingContext context) {
-        String name = DerivedLabel.of(context.pathParam("name"));
+        String name = Labels.of(context.pathParam("name"));
         local(context, all -> {
             List<Local> found = new ArrayList<>();
             String worst = Check.PASSING;

@@ -35,8 +35,8 @@ final class ServiceTags {
     static SortedMap<String, SortedSet<String>> of(List<Instance> instances) {
         SortedMap<String, SortedSet<String>> tags = new TreeMap<>();
         for (Instance instance : instances) {
-            String name = Attributes.parse(instance.details().consul()).name(instance.service());
-            tags.computeIfAbsent(name, ignored -> new TreeSet<>()).addAll(instance.tags());
+            tags.computeIfAbsent(instance.registeredName(), ignored -> new TreeSet<>())
+                    .addAll(instance.tags());
         }
         return tags;
     }

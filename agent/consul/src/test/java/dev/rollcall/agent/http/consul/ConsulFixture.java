@@ -162,17 +162,16 @@ final class ConsulFixture implements AutoCloseable {
     }
 
     void put(Instance instance) {
-        write(new Put(
-                InstanceRecord.instanceKey(instance.service(), instance.id()),
-                InstanceRecord.encode(instance).encode(),
-                0));
+        String key = InstanceRecord.instanceKey(instance.service(), instance.id());
+        String value = InstanceRecord.encode(instance).encode();
+        write(new Put(key, value, 0));
         Await.until(
                 "the table contains the instance",
                 () -> registry.table()
                         .snapshot()
                         .service(instance.service())
                         .instances()
-                        .contains(instance));
+                        .contains(InstanceRecord.decode(key, value)));
     }
 
     void delete(String service, String id) {

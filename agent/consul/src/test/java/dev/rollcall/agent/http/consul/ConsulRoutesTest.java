@@ -44,7 +44,7 @@ class ConsulRoutesTest {
                 .getJsonObject("s1");
         assertEquals("shop", shop.getString("Service"));
         assertEquals(
-                "{\"Passing\":2,\"Warning\":1}", shop.getJsonObject("Weights").encode());
+                "{\"Passing\":2,\"Warning\":2}", shop.getJsonObject("Weights").encode());
         assertEquals(
                 "{\"a\":{\"Address\":\"\",\"Port\":100}}",
                 shop.getJsonObject("TaggedAddresses").encode());

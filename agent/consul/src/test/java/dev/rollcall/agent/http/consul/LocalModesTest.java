@@ -56,7 +56,7 @@ class LocalModesTest {
                 .id(DerivedLabel.ofInstance("db-1", "n1"))
                 .port(1)
                 .withoutPortCheck()
-                .consul("{\"id\":\"db-1\"}")
+                .attributes(none -> none.withNames("", "db-1"))
                 .build();
         Await.value(agent.registry.services().register(saved, false));
         put("/v1/agent/service/deregister/db-1", "");

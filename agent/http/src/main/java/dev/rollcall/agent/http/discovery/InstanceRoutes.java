@@ -134,9 +134,7 @@ public final class InstanceRoutes {
             throw RequestBody.invalid(
                     "nothing is set: send \"drain\":true, a weight or tags; false and null end them at once");
         }
-        List<String> tags = body.list("tags", String.class, "a list of texts").stream()
-                .distinct()
-                .toList();
+        List<String> tags = body.texts("tags").stream().distinct().toList();
         return override(context, new InstanceOverride(parts, body.number("weight", 0), tags), ended, reason);
     }
 
@@ -201,11 +199,10 @@ public final class InstanceRoutes {
                 .withoutPortCheck()
                 .zone(body.text("zone"))
                 .weight(body.number("weight", ServiceDefinition.DEFAULT_WEIGHT));
-        body.list("tags", String.class, "a list of texts").stream().distinct().forEach(definition::tag);
-        body.texts("meta").forEach(definition::meta);
-        for (JsonObject json : body.list("checks", JsonObject.class, "a list of objects")) {
-            definition.check(check(new RequestBody(json, CHECK_FIELDS), body.text("address")));
-        }
+        body.texts("tags").stream().distinct().forEach(definition::tag);
+        body.textMap("meta").forEach(definition::meta);
+        body.objects("checks", json -> check(new RequestBody(json, CHECK_FIELDS), body.text("address")))
+                .forEach(definition::check);
 
         Permit permit = Permit.of(context);
         ExternalService service =

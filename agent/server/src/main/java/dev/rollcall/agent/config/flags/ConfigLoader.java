@@ -17,8 +17,8 @@ import dev.rollcall.agent.member.api.MemberConfig.AutoCompaction;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.net.text.HostNames;
+import dev.rollcall.net.text.Labels;
 import dev.rollcall.net.text.TextFile;
-import dev.rollcall.registry.dns.DerivedLabel;
 import dev.rollcall.registry.local.NodeSettings;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
@@ -240,7 +240,7 @@ public final class ConfigLoader {
                 throw new ConfigException(HostNames.noLabel("service name", name));
             }
         }
-        return Set.copyOf(names.stream().map(DerivedLabel::of).toList());
+        return Set.copyOf(names.stream().map(Labels::of).toList());
     }
 
     /** Consul clients use the name in DNS names, so the same characters are valid. */

@@ -199,8 +199,8 @@ class ConfigDirTest {
         assertEquals(
                 new CheckAction.Command(List.of("docker", "exec", "c", "true")),
                 config.services().get(0).checks().get(0).action());
-        assertTrue(config.services().get(0).consul().contains("metrics"));
-        assertTrue(config.services().get(1).consul().contains("/run/b"));
+        assertTrue(config.services().get(0).attributes().consulExtension().contains("metrics"));
+        assertTrue(config.services().get(1).attributes().consulExtension().contains("/run/b"));
         assertRefused(
                 "b.hcl", "service { name = \"c\", ports = [{ name = \"a\", port = 1 }] }", "line 1: Invalid Ports");
     }

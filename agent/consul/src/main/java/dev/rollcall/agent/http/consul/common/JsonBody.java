@@ -4,6 +4,7 @@ import dev.rollcall.agent.access.ToleratedRequests;
 import dev.rollcall.agent.base.GoDuration;
 import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.JsonSize;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
@@ -15,7 +16,6 @@ import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -34,9 +34,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A {@linkplain #tolerant tolerant} body reports what the methods {@code refuse} find as warnings, and they return.
  */
-public final class JsonBody {
+public final class JsonBody extends JsonReader {
     private static final String BODY = JsonBody.class.getName();
-    private static final int MAX_QUOTED = 64;
     private static final int MAX_UNKNOWN = 8;
 
     private final Map<String, Object> fields = new HashMap<>();
@@ -47,6 +46,7 @@ public final class JsonBody {
     private @Nullable Consumer<String> warnings;
 
     public JsonBody(JsonObject json) {
+        super(json);
         json.forEach(field -> {
             if (field.getValue() != null) {
                 String name = normalized(field.getKey());
@@ -109,10 +109,6 @@ public final class JsonBody {
         }
     }
 
-    private static String shortened(String text) {
-        return text.substring(0, Math.min(text.length(), MAX_QUOTED));
-    }
-
     /** @throws InvalidServiceException if the body is not a JSON object */
     public static JsonBody parse(@Nullable Buffer body) {
         Buffer bytes = body == null ? Buffer.buffer() : body;
@@ -139,14 +135,11 @@ public final class JsonBody {
         return name.replace("_", "").toLowerCase(Locale.ROOT);
     }
 
-    private @Nullable Object read(String name) {
+    @Override
+    protected @Nullable Object read(String name) {
         String key = normalized(name);
         unread.remove(key);
         return fields.get(key);
-    }
-
-    public boolean has(String name) {
-        return read(name) != null;
     }
 
     /** Whether a field has a value other than its zero value, which many clients send for fields that are not set. */
@@ -208,22 +201,6 @@ public final class JsonBody {
                         "Request decode failed: unknown field " + Json.encode(shortened(field.getValue()))));
     }
 
-    public String text(String name) {
-        return get(name, String.class, "a string", "");
-    }
-
-    public boolean flag(String name) {
-        return get(name, Boolean.class, "true or false", false);
-    }
-
-    public int number(String name) {
-        Number number = get(name, Number.class, "a number", 0);
-        if (number.doubleValue() != number.intValue()) {
-            throw invalid(name, "a whole number of at most " + Integer.MAX_VALUE);
-        }
-        return number.intValue();
-    }
-
     /** Returns the bits of a number from 0 to 2^64-1. */
     public long unsigned(String name) {
         try {
@@ -251,57 +228,18 @@ public final class JsonBody {
         return duration;
     }
 
-    public List<String> texts(String name) {
-        return list(name, value -> {
-            if (value != null && !(value instanceof String)) {
-                throw invalid(name, "a list of strings");
-            }
-            return Objects.toString(value, "");
-        });
-    }
-
     public List<JsonBody> objects(String name) {
-        return list(name, value -> {
-            if (value instanceof JsonObject object) {
-                return part(object);
-            }
-            throw invalid(name, "a list of objects");
-        });
+        return objects(name, this::part);
     }
 
-    private <T> List<T> list(String name, Function<@Nullable Object, T> element) {
-        List<T> list = new ArrayList<>();
-        get(name, JsonArray.class, "a list", new JsonArray()).forEach(value -> list.add(element.apply(value)));
-        return list;
+    /** Go decodes null in a list or a map as the empty string. */
+    @Override
+    protected <T> T as(String name, Class<T> type, String expected, @Nullable Object value) {
+        return super.as(name, type, expected, Objects.requireNonNullElse(value, ""));
     }
 
-    public JsonObject object(String name) {
-        return get(name, JsonObject.class, "an object", new JsonObject());
-    }
-
-    public Map<String, String> textMap(String name) {
-        Map<String, String> map = new LinkedHashMap<>();
-        object(name).forEach(entry -> {
-            if (entry.getValue() != null && !(entry.getValue() instanceof String)) {
-                throw invalid(name, "an object with strings");
-            }
-            map.put(entry.getKey(), Objects.toString(entry.getValue(), ""));
-        });
-        return map;
-    }
-
-    private <T> T get(String name, Class<T> type, String expected, T defaultValue) {
-        Object value = read(name);
-        if (value == null) {
-            return defaultValue;
-        }
-        if (!type.isInstance(value)) {
-            throw invalid(name, expected);
-        }
-        return type.cast(value);
-    }
-
-    private static InvalidServiceException invalid(String name, String expected) {
-        return new InvalidServiceException("Request decode failed: " + name + " has to be " + expected);
+    @Override
+    protected InvalidServiceException invalid(String name, String expected) {
+        return super.invalid("Request decode failed: " + name, expected);
     }
 }

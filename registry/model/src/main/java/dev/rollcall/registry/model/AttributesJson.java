@@ -1,0 +1,75 @@
+package dev.rollcall.registry.model;
+
+import io.vertx.core.json.JsonObject;
+
+/**
+ * Encodes {@link ServiceAttributes} in lookups, records and definitions.
+ *
+ * <p>The names and the weights are stored in the object {@code consul}, because agents of all releases read them there, and copy
+ * that object from the definition of an external service to its record.
+ */
+final class AttributesJson {
+    private AttributesJson() {}
+
+    /** Adds the fields that lookups show. */
+    static JsonObject show(ServiceAttributes attributes, JsonObject json) {
+        putText(json, "name", attributes.name());
+        putText(json, "registeredId", attributes.id());
+        return json;
+    }
+
+    /** Adds the fields of records and definitions, except {@code consul}. */
+    static JsonObject store(ServiceAttributes attributes, JsonObject json) {
+        return attributes.addressInherited() ? json.put("addressInherited", true) : json;
+    }
+
+    /** Reads the result of {@link #store}. Programs that write records themselves may have given a field another type. */
+    static ServiceAttributes read(JsonObject json) {
+        return ServiceAttributes.NONE.withAddressInherited(Boolean.TRUE.equals(json.getValue("addressInherited")));
+    }
+
+    /** Returns the object {@code consul}. */
+    static JsonObject consul(ServiceAttributes attributes) {
+        JsonObject json = new JsonObject();
+        putText(json, "id", attributes.id());
+        putText(json, "name", attributes.name());
+        StatusWeights weights = attributes.weights();
+        if (weights != null) {
+            json.put("weights", JsonObject.of("Passing", weights.passing(), "Warning", weights.warning()));
+        }
+        return attributes.consulExtension().isEmpty()
+                ? json
+                : json.mergeIn(new JsonObject(attributes.consulExtension()));
+    }
+
+    static String consulText(ServiceAttributes attributes) {
+        return text(consul(attributes));
+    }
+
+    static ServiceAttributes withConsul(ServiceAttributes attributes, String text) {
+        return withConsul(attributes, text.isEmpty() ? new JsonObject() : JsonReader.parseObject("consul", text));
+    }
+
+    /** Takes the typed fields out of the object {@code consul}. The rest is the extension. */
+    static ServiceAttributes withConsul(ServiceAttributes attributes, JsonObject consul) {
+        JsonReader weights = new JsonReader(consul).child("weights");
+        int passing = (int) weights.number("Passing", 1, 0, Integer.MAX_VALUE);
+        int warning = (int) weights.number("Warning", passing, 0, Integer.MAX_VALUE);
+        return attributes
+                .withNames(
+                        consul.remove("name") instanceof String name ? name : "",
+                        consul.remove("id") instanceof String id ? id : "")
+                .withWeights(consul.remove("weights") == null ? null : new StatusWeights(passing, warning))
+                .withConsulExtension(text(consul));
+    }
+
+    private static String text(JsonObject json) {
+        return json.isEmpty() ? "" : json.encode();
+    }
+
+    private static void putText(JsonObject json, String field, String text) {
+        if (!text.isEmpty()) {
+            json.put(field, text);
+        }
+    }
+}

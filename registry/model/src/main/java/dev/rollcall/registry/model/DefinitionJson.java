@@ -1,0 +1,165 @@
+package dev.rollcall.registry.model;
+
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.apiguardian.api.API;
+import org.jspecify.annotations.Nullable;
+
+/** Encodes service definitions, for the file of an agent and for the keys of external services. */
+@API(status = API.Status.INTERNAL)
+public final class DefinitionJson {
+    /** Agents of 0.2.0 know {@link CheckAction.Fixed} as this TTL of an external service. */
+    public static final CheckAction STORED_FIXED_STATUS = new CheckAction.Ttl(Duration.ofDays(3_650));
+
+    private DefinitionJson() {}
+
+    public static JsonObject encode(ServiceDefinition service) {
+        JsonArray checks = new JsonArray();
+        service.checks().forEach(check -> checks.add(encode(check)));
+        JsonObject json = new JsonObject()
+                .put("name", service.name())
+                .put("id", service.id())
+                .put("address", service.address())
+                .put("port", service.port())
+                .put("zone", service.zone())
+                .put("weight", service.weight())
+                .put("tags", new JsonArray(service.tags()))
+                .put("meta", InstanceRecord.json(service.meta()))
+                .put("ttl", service.ttlSeconds())
+                .put("checks", checks)
+                .put("portCheck", service.portCheck())
+                .put("consul", AttributesJson.consulText(service.attributes()));
+        return AttributesJson.store(service.attributes(), json);
+    }
+
+    /** @throws InvalidServiceException if a field is missing or invalid */
+    public static ServiceDefinition decode(JsonObject encoded) {
+        JsonReader json = new JsonReader(encoded).require("port", "checks", "portCheck");
+        return new ServiceDefinition(
+                json.text("name"),
+                json.textOrNull("id"),
+                json.textOrNull("address"),
+                json.number("port"),
+                json.text("zone"),
+                json.number("weight"),
+                json.texts("tags"),
+                json.textMap("meta"),
+                json.number("ttl"),
+                json.objects("checks", DefinitionJson::decodeCheck),
+                json.flag("portCheck"),
+                AttributesJson.withConsul(AttributesJson.read(encoded), json.text("consul")));
+    }
+
+    public static JsonObject encode(CheckDefinition check) {
+        Duration deregisterAfter = check.deregisterAfter();
+        return new JsonObject()
+                .put("id", check.id())
+                .put("name", check.name())
+                .put("notes", check.notes())
+                .put(check.type().text(), encode(check.action()))
+                .put("intervalMs", check.interval().toMillis())
+                .put("timeoutMs", check.timeout().toMillis())
+                .put("rise", check.rise())
+                .put("fall", check.fall())
+                .put("refusedIsCritical", check.refusedIsCritical())
+                .put("warnAfter", check.warnAfter())
+                .put("initialStatus", check.initialStatus().text())
+                .put("deregisterAfterMs", deregisterAfter == null ? null : deregisterAfter.toMillis());
+    }
+
+    public static CheckDefinition decodeCheck(JsonObject encoded) {
+        JsonReader json = new JsonReader(encoded);
+        CheckDefinition check = CheckDefinition.of(decodeAction(json))
+                .id(json.text("id"))
+                .name(json.text("name"))
+                .notes(json.text("notes"))
+                .interval(Duration.ofMillis(json.longNumber("intervalMs")))
+                .timeout(Duration.ofMillis(json.longNumber("timeoutMs")))
+                .rise(json.number("rise"))
+                .fall(json.number("fall"))
+                .refusedIsCritical(json.flag("refusedIsCritical"))
+                .warnAfter(json.number("warnAfter"))
+                .initialStatus(Status.parse(json.text("initialStatus")))
+                .deregisterAfter(
+                        json.has("deregisterAfterMs") ? Duration.ofMillis(json.longNumber("deregisterAfterMs")) : null)
+                .build();
+        return json.child("ttl").has("heartbeat") ? check : check.withHeartbeatByName();
+    }
+
+    private static JsonObject encode(CheckAction action) {
+        JsonObject json = new JsonObject();
+        if (action instanceof CheckAction.Http http) {
+            JsonObject headers = new JsonObject();
+            http.headers().forEach((name, values) -> headers.put(name, new JsonArray(values)));
+            json.put("url", http.url())
+                    .put("method", http.method())
+                    .put("headers", headers)
+                    .put("body", http.body())
+                    .put("status", http.passing().toString())
+                    .put("followRedirects", http.followRedirects());
+        } else if (action instanceof CheckAction.Tcp tcp) {
+            json.put("address", tcp.address().toString());
+        } else if (action instanceof CheckAction.Grpc grpc) {
+            json.put("address", grpc.address().toString()).put("service", grpc.service());
+        } else if (action instanceof CheckAction.Command command) {
+            json.put("args", new JsonArray(command.args()));
+        } else if (action instanceof CheckAction.Ttl reports) {
+            json.put("ms", reports.ttl().toMillis()).put("heartbeat", reports.heartbeat());
+        } else if (action instanceof CheckAction.Fixed) {
+            return encode(STORED_FIXED_STATUS);
+        }
+        CheckTls tls = action.tls();
+        return tls == null
+                ? json
+                : json.put(
+                        "tls",
+                        new JsonObject()
+                                .put("caFile", tls.caFile())
+                                .put("verify", tls.verify())
+                                .put("serverName", tls.serverName()));
+    }
+
+    private static CheckAction decodeAction(JsonReader check) {
+        for (CheckAction.Type type : CheckAction.Type.values()) {
+            if (check.has(type.text())) {
+                return decodeAction(type, check.child(type.text()));
+            }
+        }
+        throw new InvalidServiceException("a check has no known type");
+    }
+
+    private static CheckAction decodeAction(CheckAction.Type type, JsonReader json) {
+        return switch (type) {
+            case HTTP -> {
+                Map<String, List<String>> headers = new LinkedHashMap<>();
+                json.object("headers")
+                        .fieldNames()
+                        .forEach(name -> headers.put(name, json.child("headers").texts(name)));
+                yield new CheckAction.Http(
+                        json.text("url"),
+                        json.text("method"),
+                        headers,
+                        json.text("body"),
+                        StatusCodes.parse(json.text("status")),
+                        json.flag("followRedirects"),
+                        tls(json));
+            }
+            case TCP -> new CheckAction.Tcp(HostPort.parse(json.text("address")), tls(json));
+            case GRPC -> new CheckAction.Grpc(HostPort.parse(json.text("address")), json.text("service"), tls(json));
+            case COMMAND -> new CheckAction.Command(json.texts("args"));
+            case TTL -> new CheckAction.Ttl(Duration.ofMillis(json.longNumber("ms")), json.flag("heartbeat"));
+        };
+    }
+
+    private static @Nullable CheckTls tls(JsonReader json) {
+        JsonReader tls = json.child("tls");
+        return json.has("tls")
+                ? new CheckTls(
+                        tls.textOrNull("caFile"), tls.require("verify").flag("verify"), tls.textOrNull("serverName"))
+                : null;
+    }
+}

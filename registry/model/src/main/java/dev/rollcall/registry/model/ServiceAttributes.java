@@ -1,0 +1,57 @@
+package dev.rollcall.registry.model;
+
+import dev.rollcall.net.text.Labels;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.apiguardian.api.API;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The fields that a definition hands to its instance as one value. Later versions add components, so start from {@link #NONE}.
+ *
+ * @param name the name as registered; empty if it is the label of the service
+ * @param id the id as registered; empty if it is the label of the instance
+ * @param weights null if the weight does not depend on the status
+ * @param addressInherited whether the address is that of the host and follows it, because the registration has given none
+ * @param consulExtension a JSON object that only the adapter for Consul's API reads; empty for none
+ */
+public record ServiceAttributes(
+        String name, String id, @Nullable StatusWeights weights, boolean addressInherited, String consulExtension) {
+    public static final ServiceAttributes NONE = new ServiceAttributes("", "", null, false, "");
+
+    public ServiceAttributes withNames(String newName, String newId) {
+        return new ServiceAttributes(newName, newId, weights, addressInherited, consulExtension);
+    }
+
+    public ServiceAttributes withWeights(@Nullable StatusWeights newWeights) {
+        return new ServiceAttributes(name, id, newWeights, addressInherited, consulExtension);
+    }
+
+    public ServiceAttributes withAddressInherited(boolean inherited) {
+        return new ServiceAttributes(name, id, weights, inherited, consulExtension);
+    }
+
+    public ServiceAttributes withConsulExtension(String json) {
+        return new ServiceAttributes(name, id, weights, addressInherited, json);
+    }
+
+    /** Returns all texts, for limits and estimates of memory. */
+    @API(status = API.Status.INTERNAL)
+    public List<String> texts() {
+        return List.of(name, id, consulExtension);
+    }
+
+    /** Replaces each of the {@link #texts}. */
+    @API(status = API.Status.INTERNAL)
+    public ServiceAttributes mapTexts(UnaryOperator<String> change) {
+        return equals(NONE)
+                ? NONE
+                : new ServiceAttributes(
+                        change.apply(name), change.apply(id), weights, addressInherited, change.apply(consulExtension));
+    }
+
+    /** Drops the name unless the label derives from it. Only the key of a record is proof of its service. */
+    ServiceAttributes ofService(String label) {
+        return name.isEmpty() || (!name.equals(label) && Labels.of(name).equals(label)) ? this : withNames("", id);
+    }
+}
