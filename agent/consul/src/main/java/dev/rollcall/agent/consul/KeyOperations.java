@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.registry.port.CompareAndRetry;
 import dev.rollcall.storage.api.Compare;
 import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.EtcdError;
@@ -22,7 +23,7 @@ import java.util.function.BooleanSupplier;
  */
 public final class KeyOperations {
     /** A write starts again only if another one has changed the lock or the flags of the key, or a compared value. */
-    public static final int MAX_ATTEMPTS = 50;
+    public static final CompareAndRetry RETRY = new CompareAndRetry(50, KeyOperations::contended);
 
     /** Locks whose markers one transaction deletes; less than the default limit of operations. */
     private static final int MAX_DELETED_LOCKS = 100;
@@ -57,11 +58,7 @@ public final class KeyOperations {
 
     /** Returns whether the condition of the write was met. */
     public Future<Boolean> write(KeyWrite write) {
-        return write(write, 1);
-    }
-
-    private Future<Boolean> write(KeyWrite write, int attempt) {
-        return compare(write.key(), write.value(), false, 0).compose(state -> {
+        return RETRY.run(() -> compare(write.key(), write.value(), false, 0).compose(state -> {
             KeyWrite.Plan plan = write.plan(state);
             TxnRequest txn = plan.txn();
             if (txn == null) {
@@ -69,13 +66,8 @@ public final class KeyOperations {
             }
             return txn(txn).map(TxnResponse::getSucceeded)
                     .recover(KeyOperations::lostLease)
-                    .compose(written -> {
-                        if (written) {
-                            return Future.succeededFuture(plan.result());
-                        }
-                        return attempt < MAX_ATTEMPTS ? write(write, attempt + 1) : Future.failedFuture(contended());
-                    });
-        });
+                    .compose(written -> CompareAndRetry.ifWritten(written, plan.result()));
+        }));
     }
 
     /** A write that changes nothing needs the permission too. The store checks the branch that does not run. */
@@ -124,7 +116,10 @@ public final class KeyOperations {
 
     /** Deletes all keys with a prefix together with their locks. */
     public Future<Void> deleteAll(ByteString prefix) {
-        return deleteAll(prefix, 1);
+        return RETRY.run(() -> deletionOfAll(prefix)
+                        .compose(this::txn)
+                        .compose(deleted -> CompareAndRetry.ifWritten(deleted.getSucceeded(), deleted)))
+                .mapEmpty();
     }
 
     /** Reads the locks with a prefix, and returns the transaction that deletes all keys with it. */
@@ -138,15 +133,6 @@ public final class KeyOperations {
                 .build();
         return client.call(EtcdMethod.RANGE, request, RangeResponse.parser())
                 .map(locks -> deletionOfAll(prefix, locks));
-    }
-
-    private Future<Void> deleteAll(ByteString prefix, int attempt) {
-        return deletionOfAll(prefix).compose(this::txn).compose(deleted -> {
-            if (deleted.getSucceeded()) {
-                return Future.succeededFuture();
-            }
-            return attempt < MAX_ATTEMPTS ? deleteAll(prefix, attempt + 1) : Future.failedFuture(contended());
-        });
     }
 
     /** Deletes the markers of these locks, unless there is a newer lock. With too many locks, deletes all markers. */

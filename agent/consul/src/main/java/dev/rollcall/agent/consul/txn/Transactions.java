@@ -10,6 +10,7 @@ import dev.rollcall.agent.consul.Sessions;
 import dev.rollcall.agent.consul.StoreKeys;
 import dev.rollcall.agent.consul.txn.Operation.Verb;
 import dev.rollcall.agent.consul.txn.Outcome.Failure;
+import dev.rollcall.registry.port.CompareAndRetry;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.RangeRequest;
@@ -58,34 +59,21 @@ public final class Transactions {
                 invalid.add(new Failure(index, "unknown KV operation: " + op.verbName()));
             }
         }
-        return invalid.isEmpty() ? run(operations, stale, 1) : Future.succeededFuture(new Outcome(invalid, null));
+        return invalid.isEmpty()
+                ? KeyOperations.RETRY.run(() -> attempt(operations, stale))
+                : Future.succeededFuture(new Outcome(invalid, null));
     }
 
-    private Future<Outcome> run(List<Operation> operations, boolean stale, int attempt) {
+    private Future<Outcome> attempt(List<Operation> operations, boolean stale) {
         return read(operations, stale)
                 .compose(snapshot -> evaluate(operations, snapshot, stale))
-                .recover(cause -> {
-                    if (!isOutdated(cause)) {
-                        return Future.failedFuture(cause);
-                    }
-                    return attempt < KeyOperations.MAX_ATTEMPTS
-                            ? run(operations, stale, attempt + 1)
-                            : Future.failedFuture(KeyOperations.contended());
-                });
+                .recover(cause -> isOutdated(cause) ? CompareAndRetry.conflict() : Future.failedFuture(cause));
     }
 
     /** Whether an attempt has changed nothing, and another one would see a later state. */
     private static boolean isOutdated(Throwable cause) {
-        return cause instanceof Conflict
-                || Stream.of(EtcdError.LEASE_NOT_FOUND, EtcdError.COMPACTED, EtcdError.FUTURE_REVISION)
-                        .anyMatch(error -> error.matches(cause));
-    }
-
-    /** A condition of the commit was not met. */
-    private static final class Conflict extends RuntimeException {
-        Conflict() {
-            super(null, null, false, false);
-        }
+        return Stream.of(EtcdError.LEASE_NOT_FOUND, EtcdError.COMPACTED, EtcdError.FUTURE_REVISION)
+                .anyMatch(error -> error.matches(cause));
     }
 
     private Future<Snapshot> read(List<Operation> operations, boolean stale) {
@@ -163,16 +151,15 @@ public final class Transactions {
             TxnRequest txn = evaluation.commit();
             Future<Results.Revisions> committed = txn == null
                     ? Future.succeededFuture(new Results.Revisions(snapshot.revision, snapshot.revision, Map.of()))
-                    : client.call(EtcdMethod.TXN, txn, TxnResponse.parser()).map(response -> revisions(txn, response));
+                    : client.call(EtcdMethod.TXN, txn, TxnResponse.parser())
+                            .compose(response -> CompareAndRetry.ifWritten(response.getSucceeded(), response))
+                            .map(response -> revisions(txn, response));
             return committed.map(revisions -> new Outcome(
                     List.of(), new Results(client, keys, snapshot, revisions, stale, evaluation.results())));
         });
     }
 
     private static Results.Revisions revisions(TxnRequest txn, TxnResponse response) {
-        if (!response.getSucceeded()) {
-            throw new Conflict();
-        }
         Map<ByteString, Long> created = new HashMap<>();
         long revision = response.getHeader().getRevision();
         return new Results.Revisions(collect(txn, response, created) ? revision - 1 : revision, revision, created);
