@@ -17,6 +17,10 @@
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-net</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-storage-api</artifactId>
     </dependency>
     <dependency>
@@ -71,13 +75,14 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>storage may use raft, storage/api, protobuf-java, sqlite-jdbc and slf4j-api</message>
+                  <message>storage may use raft, storage/api, registry/net, protobuf-java, sqlite-jdbc and slf4j-api</message>
                   <excludes>
                     <exclude>*:*:*:jar:compile</exclude>
                     <exclude>*:*:*:jar:runtime</exclude>
                   </excludes>
                   <includes>
                     <include>dev.rollcall:rollcall-raft</include>
+                    <include>dev.rollcall:rollcall-net</include>
                     <include>dev.rollcall:rollcall-storage-api</include>
                     <include>com.google.protobuf:protobuf-java</include>
                     <include>org.xerial:sqlite-jdbc</include>

@@ -18,6 +18,7 @@ import dev.rollcall.registry.table.TableSnapshot;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.RoutingContext;
+import java.nio.file.StandardCopyOption;
 import java.util.Map;
 import java.util.stream.Collectors;
 
@@ -187,6 +188,13 @@ class AgentRulesTest {
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage(AGENT + "call..", "dev.rollcall.storage..");
+
+    @ArchTest
+    static final ArchRule ONE_CLASS_REPLACES_FILES = noClasses()
+            .that()
+            .doNotHaveSimpleName("AtomicFile")
+            .should()
+            .accessField(StandardCopyOption.class, "ATOMIC_MOVE");
 
     /** The exceptions take no share: SQLite's cache is outside the heap, and a command reads etcd's files. */
     @ArchTest

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.net.file.PrivateFiles;
 import dev.rollcall.registry.local.SavedServices.Change;
 import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
@@ -58,7 +59,8 @@ final class Journal {
     /** Appends changes and returns the size of the file. After a failure, the journal has to be {@linkplain #delete deleted}. */
     long append(long content, List<Change> changes, boolean sync) throws IOException {
         if (file == null || out == null) {
-            file = SavedServicesFile.create(path);
+            // Health checks can contain credentials.
+            file = PrivateFiles.open(path);
             out = SavedServicesFile.writer(file);
         }
         for (Change change : changes) {
@@ -69,7 +71,7 @@ final class Journal {
         if (sync) {
             file.force(false);
             if (!inDirectory) {
-                SavedServicesFile.syncDirectoryOf(path);
+                PrivateFiles.forceDirectoryOf(path);
                 inDirectory = true;
             }
         }

@@ -1,5 +1,7 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.net.file.AtomicFile;
+import dev.rollcall.net.file.PrivateFiles;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.InvalidServiceException;
 import io.vertx.core.Future;
@@ -16,12 +18,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
@@ -285,41 +285,17 @@ final class SavedServicesFile {
     }
 
     private void replace(SavedServices saved) throws IOException {
-        Path directory = path.toAbsolutePath().getParent();
-        if (directory != null && !Files.exists(directory)) {
-            Files.createDirectories(
-                    directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-        }
+        PrivateFiles.createParents(path);
         lock();
-        Path next = path.resolveSibling(path.getFileName() + ".next");
-        Files.deleteIfExists(next);
         // Exact in each parser of JSON.
         id = ThreadLocalRandom.current().nextLong(1, 1L << 53);
-        try (FileChannel file = create(next)) {
-            Writer out = writer(file);
+        try (AtomicFile next = new AtomicFile(path.resolveSibling(path.getFileName() + ".next"))) {
+            Writer out = writer(next.channel());
             saved.encode(out, id);
             out.flush();
-            file.force(true);
-            fileBytes = file.position();
+            fileBytes = next.channel().position();
+            next.commit(path);
         }
-        Files.move(next, path, StandardCopyOption.ATOMIC_MOVE);
-        syncDirectoryOf(path);
-    }
-
-    /** Creates a file that only its owner can read, because health checks can contain credentials. */
-    static FileChannel create(Path file) throws IOException {
-        return FileChannel.open(
-                file,
-                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-    }
-
-    static void syncDirectoryOf(Path file) throws IOException {
-        Path directory = file.toAbsolutePath().getParent();
-        if (directory != null) {
-            try (FileChannel entries = FileChannel.open(directory, StandardOpenOption.READ)) {
-                entries.force(true);
-            }
-        }
+        PrivateFiles.forceDirectoryOf(path);
     }
 }

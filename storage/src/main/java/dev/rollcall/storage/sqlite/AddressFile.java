@@ -1,9 +1,9 @@
 package dev.rollcall.storage.sqlite;
 
+import dev.rollcall.net.file.AtomicFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -57,11 +57,8 @@ public final class AddressFile {
         StringBuilder text = new StringBuilder();
         interfaces.forEach(
                 (address, name) -> text.append(address).append(' ').append(name).append('\n'));
-        Path next = path.resolveSibling(NAME + ".next");
         try {
-            PrivateFiles.createFile(next);
-            Files.writeString(next, text);
-            Files.move(next, path, StandardCopyOption.ATOMIC_MOVE);
+            AtomicFile.replace(path, ".next", text.toString());
         } catch (IOException e) {
             LOG.warn(
                     "cannot write {}; an address that changes while this member is stopped may not be detected",

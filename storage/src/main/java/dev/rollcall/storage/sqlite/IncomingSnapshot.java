@@ -1,5 +1,7 @@
 package dev.rollcall.storage.sqlite;
 
+import dev.rollcall.net.file.AtomicFile;
+import dev.rollcall.net.file.PrivateFiles;
 import dev.rollcall.raft.codec.MessageCodec;
 import dev.rollcall.raft.core.Message;
 import dev.rollcall.raft.core.SnapshotMeta;
@@ -8,7 +10,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -75,7 +76,7 @@ final class IncomingSnapshot {
     /** Renames the file to its final name and syncs the directory. */
     void moveTo(Path target) throws IOException {
         closeChannel();
-        Files.move(part, target, StandardCopyOption.ATOMIC_MOVE);
+        AtomicFile.rename(part, target);
         Files.deleteIfExists(meta);
         PrivateFiles.force(directory);
     }

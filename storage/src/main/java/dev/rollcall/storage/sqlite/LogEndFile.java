@@ -1,5 +1,6 @@
 package dev.rollcall.storage.sqlite;
 
+import dev.rollcall.net.file.PrivateFiles;
 import dev.rollcall.raft.core.HardState;
 import dev.rollcall.raft.driver.LogWrite;
 import dev.rollcall.storage.row.Checksum;

@@ -1,5 +1,6 @@
 package dev.rollcall.storage.sqlite;
 
+import dev.rollcall.net.file.PrivateFiles;
 import dev.rollcall.storage.etcd.EtcdSnapshot;
 import dev.rollcall.storage.etcd.Progress;
 import dev.rollcall.storage.member.MemberRow;
@@ -99,11 +100,6 @@ public final class SavedSnapshot {
             snapshot.checkHash();
         }
         return snapshot;
-    }
-
-    /** Like {@link #open}, but ignores the hash. The checksums of the rows are still verified. */
-    public static SavedSnapshot openWithoutHashCheck(Path path) throws IOException {
-        return open(path, false, Progress.NONE);
     }
 
     /** The content of a snapshot of etcd; null for one of Rollcall. */

@@ -1,5 +1,6 @@
 package dev.rollcall.storage.sqlite;
 
+import dev.rollcall.net.file.PrivateFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;

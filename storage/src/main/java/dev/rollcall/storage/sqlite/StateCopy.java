@@ -1,5 +1,6 @@
 package dev.rollcall.storage.sqlite;
 
+import dev.rollcall.net.file.PrivateFiles;
 import dev.rollcall.raft.core.SnapshotMeta;
 import dev.rollcall.storage.member.MemberTable;
 import java.io.EOFException;

@@ -3,11 +3,11 @@ package dev.rollcall.agent.tls;
 import dev.rollcall.agent.tls.CertificateAuthority.Issued;
 import dev.rollcall.agent.tls.CertificateAuthority.Use;
 import dev.rollcall.agent.tls.CertificateAuthority.Validity;
+import dev.rollcall.net.file.AtomicFile;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -78,11 +78,10 @@ public final class CertificateDirectory {
     /** A running agent that reads the file gets either the old or the new content. */
     private String write(String name, String content, String permissions) throws IOException {
         Path file = directory.resolve(name);
-        Path next = directory.resolve(name + ".new");
-        Files.deleteIfExists(next);
-        Files.createFile(next, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions)));
-        Files.writeString(next, content);
-        return Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING)
-                .toString();
+        try (AtomicFile next = new AtomicFile(directory.resolve(name + ".new"), permissions)) {
+            next.write(content.getBytes(StandardCharsets.UTF_8));
+            next.commit(file);
+        }
+        return file.toString();
     }
 }

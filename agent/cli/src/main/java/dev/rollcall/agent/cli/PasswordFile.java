@@ -1,6 +1,7 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.store.TokenFormats;
+import dev.rollcall.net.file.PrivateFiles;
 import dev.rollcall.net.text.TextFile;
 import java.io.IOException;
 import java.io.InputStream;
@@ -9,11 +10,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.Objects;
-import java.util.Set;
 
 /** A file whose first line is a password, as agents read it. */
 final class PasswordFile {
@@ -44,10 +43,7 @@ final class PasswordFile {
             try {
                 Files.createDirectories(
                         Objects.requireNonNull(file.toAbsolutePath().getParent()));
-                try (FileChannel out = FileChannel.open(
-                        file,
-                        Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                        SnapshotSaveCommand.OWNER_ONLY)) {
+                try (FileChannel out = PrivateFiles.open(file)) {
                     out.write(StandardCharsets.US_ASCII.encode(HexFormat.of().formatHex(random) + "\n"));
                     out.force(true);
                 }

@@ -3,6 +3,7 @@ package dev.rollcall.agent.cli;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamSink;
+import dev.rollcall.net.file.AtomicFile;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.SnapshotRequest;
 import dev.rollcall.storage.api.SnapshotResponse;
@@ -15,13 +16,8 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -38,21 +34,17 @@ final class SnapshotSaveCommand extends RemoteCommand {
     /** Length of the SHA-256 at the end of a snapshot. */
     private static final int HASH_BYTES = 32;
 
-    static final FileAttribute<?> OWNER_ONLY =
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
-
     private final Promise<@Nullable Void> done = Promise.promise();
 
     @Override
     public Integer call() {
         Path part = file.resolveSibling(file.getFileName() + ".part");
-        try (FileChannel out = create(part);
+        try (AtomicFile out = new AtomicFile(part);
                 BlockingEtcdClient calls = etcdClient()) {
-            calls.open(EtcdMethod.SNAPSHOT, SnapshotRequest.getDefaultInstance(), new Chunks(out));
+            calls.open(EtcdMethod.SNAPSHOT, SnapshotRequest.getDefaultInstance(), new Chunks(out.channel()));
             done.future().toCompletionStage().toCompletableFuture().get();
-            out.force(true);
             verify(part);
-            Files.move(part, file, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
+            out.commit(file);
             long size = Files.size(file) - HASH_BYTES;
             JsonObject result = new JsonObject().put("file", file.toString()).put("sizeBytes", size);
             printResult(result, "saved " + size + " bytes as " + file);
@@ -67,15 +59,7 @@ final class SnapshotSaveCommand extends RemoteCommand {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new CommandException("interrupted");
-        } finally {
-            part.toFile().delete();
         }
-    }
-
-    /** Creates an empty file that only its owner can read. */
-    private static FileChannel create(Path path) throws IOException {
-        Files.deleteIfExists(path);
-        return FileChannel.open(path, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), OWNER_ONLY);
     }
 
     /** Compares the file with the SHA-256 of its content that the server sends last. */

@@ -3,6 +3,7 @@ package dev.rollcall.agent.cli;
 import dev.rollcall.agent.cli.doctor.AgentApi;
 import dev.rollcall.agent.cli.doctor.Diagnosis;
 import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.net.file.PrivateFiles;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -12,14 +13,12 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import picocli.CommandLine.Command;
@@ -63,10 +62,7 @@ final class SupportBundleCommand extends RemoteCommand {
     public Integer call() {
         AgentApi api = agentHttp().api();
         Diagnosis diagnosis;
-        try (FileChannel out = FileChannel.open(
-                        file,
-                        Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                        SnapshotSaveCommand.OWNER_ONLY);
+        try (FileChannel out = PrivateFiles.open(file);
                 ZipOutputStream zip = new ZipOutputStream(Channels.newOutputStream(out), StandardCharsets.UTF_8)) {
             diagnosis = Diagnosis.of(api, endpoints());
             StringWriter text = new StringWriter();

@@ -1,19 +1,15 @@
 package dev.rollcall.agent.backup;
 
 import dev.rollcall.agent.member.api.StateSnapshots;
+import dev.rollcall.net.file.AtomicFile;
+import dev.rollcall.net.file.PrivateFiles;
 import dev.rollcall.storage.sqlite.SavedSnapshot;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
@@ -24,7 +20,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -92,7 +87,7 @@ final class BackupDirectory {
             if (Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
                 throw new IOException("it is not a directory");
             }
-            Files.createDirectories(directory, mode("rwx------"));
+            PrivateFiles.createParents(part);
         }
         Files.deleteIfExists(part);
         Files.delete(Files.createFile(part));
@@ -102,17 +97,13 @@ final class BackupDirectory {
     Backup write(StateSnapshots.Snapshot snapshot, Instant time, long revision) throws IOException {
         requireSpace(snapshot.sizeBytes());
         Path file = directory.resolve(prefix + TIME.format(time) + "-r" + revision + ".db");
-        try {
-            copy(snapshot);
+        try (AtomicFile out = new AtomicFile(part)) {
+            copy(snapshot, out);
             verify(part);
-            Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
-        } finally {
-            Files.deleteIfExists(part);
+            out.commit(file);
         }
         // Before older backups are deleted, the name of this one must survive a loss of power.
-        try (FileChannel names = FileChannel.open(directory, StandardOpenOption.READ)) {
-            names.force(true);
-        }
+        PrivateFiles.force(directory);
         return new Backup(file, time, revision);
     }
 
@@ -127,26 +118,17 @@ final class BackupDirectory {
         }
     }
 
-    private void copy(StateSnapshots.Snapshot snapshot) throws IOException {
-        try (FileChannel out = FileChannel.open(
-                part, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), mode("rw-------"))) {
+    private static void copy(StateSnapshots.Snapshot snapshot, AtomicFile out) throws IOException {
+        try {
             MessageDigest sha = MessageDigest.getInstance("SHA-256");
             for (long at = 0; at < snapshot.sizeBytes(); at += PIECE_BYTES) {
                 byte[] piece = snapshot.read(at, (int) Math.min(PIECE_BYTES, snapshot.sizeBytes() - at));
                 sha.update(piece);
-                append(out, piece);
+                out.write(piece);
             }
-            append(out, sha.digest());
-            out.force(true);
+            out.write(sha.digest());
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every Java platform has SHA-256", e);
-        }
-    }
-
-    private static void append(FileChannel out, byte[] bytes) throws IOException {
-        ByteBuffer rest = ByteBuffer.wrap(bytes);
-        while (rest.hasRemaining()) {
-            out.write(rest);
         }
     }
 
@@ -198,9 +180,5 @@ final class BackupDirectory {
         } catch (DateTimeParseException e) {
             return null;
         }
-    }
-
-    private static FileAttribute<?> mode(String permissions) {
-        return PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions));
     }
 }

@@ -1,5 +1,7 @@
 package dev.rollcall.registry.table;
 
+import dev.rollcall.net.file.AtomicFile;
+import dev.rollcall.net.file.PrivateFiles;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.DnsLabel;
 import java.io.IOException;
@@ -8,11 +10,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -97,12 +96,9 @@ final class SavedNames {
     }
 
     private static Path replace(Path target, Set<String> names) throws IOException {
-        Path next = target.resolveSibling(target.getFileName() + ".new");
-        Path directory = target.toAbsolutePath().getParent();
-        if (directory != null && !Files.exists(directory)) {
-            Files.createDirectories(
-                    directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-        }
-        return Files.move(Files.write(next, new TreeSet<>(names)), target, StandardCopyOption.ATOMIC_MOVE);
+        PrivateFiles.createParents(target);
+        AtomicFile.replace(
+                target, ".new", names.stream().sorted().map(name -> name + "\n").collect(Collectors.joining()));
+        return target;
     }
 }

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.resolver;
 
+import dev.rollcall.net.file.AtomicFile;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -8,7 +9,6 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.Collection;
@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -133,14 +134,8 @@ final class EndpointCache {
             return;
         }
         Files.createDirectories(directory);
-        // Created with mode 0600.
-        Path temporary = Files.createTempFile(directory, service, TEMPORARY_SUFFIX);
-        try {
-            Files.writeString(temporary, list.json());
-            Files.move(temporary, file(service), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        } finally {
-            Files.deleteIfExists(temporary);
-        }
+        // Several gateways can share the directory.
+        AtomicFile.replace(file(service), "." + UUID.randomUUID() + TEMPORARY_SUFFIX, list.json());
     }
 
     /** Runs a task after all earlier ones. Errors are logged once until a task succeeds again. */

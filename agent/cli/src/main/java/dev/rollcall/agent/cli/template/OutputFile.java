@@ -1,6 +1,7 @@
 package dev.rollcall.agent.cli.template;
 
 import dev.rollcall.agent.cli.run.Launcher;
+import dev.rollcall.net.file.AtomicFile;
 import java.io.File;
 import java.io.IOException;
 import java.nio.channels.Channels;
@@ -11,15 +12,12 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -80,34 +78,28 @@ public final class OutputFile {
                 return false;
             }
             // A new file gets the mode of the umask.
-            try (FileChannel out = FileChannel.open(
-                    temporary,
-                    Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                    PosixFilePermissions.asFileAttribute(
-                            PosixFilePermissions.fromString(exists ? "rw-------" : "rw-rw-rw-")))) {
-                Channels.newOutputStream(out).write(content);
-                out.force(true);
+            try (AtomicFile next = new AtomicFile(temporary, exists ? "rw-------" : "rw-rw-rw-")) {
+                next.write(content);
+                if (exists) {
+                    copyAttributes(temporary);
+                }
+                if (command != null && !Files.exists(marker, LinkOption.NOFOLLOW_LINKS)) {
+                    Files.createFile(marker);
+                }
+                replace(next, content);
             }
-            if (exists) {
-                copyAttributes(temporary);
-            }
-            if (command != null && !Files.exists(marker, LinkOption.NOFOLLOW_LINKS)) {
-                Files.createFile(marker);
-            }
-            replace(temporary, content);
             return true;
         } catch (IOException e) {
-            Files.deleteIfExists(temporary);
             throw new IOException("cannot write " + given + ": " + reason(e), e);
         }
     }
 
     /** A mount point cannot be replaced, so it is written in place. Java has no type for that error. */
-    private void replace(Path temporary, byte[] content) throws IOException {
+    private void replace(AtomicFile next, byte[] content) throws IOException {
         try {
-            Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+            next.commit(file);
         } catch (FileSystemException mountPoint) {
-            Files.delete(temporary);
+            next.close();
             // The file grows by empty lines first, so that a full disk leaves its text valid.
             String padding = "\n".repeat((int) Math.max(0, content.length - Files.size(file)));
             Files.writeString(file, padding, StandardOpenOption.APPEND);

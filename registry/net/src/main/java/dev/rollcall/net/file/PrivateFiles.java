@@ -1,4 +1,4 @@
-package dev.rollcall.storage.sqlite;
+package dev.rollcall.net.file;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -10,38 +10,60 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Objects;
+import java.util.Set;
 
 /**
  * Creates files and directories that only their owner can read, because they contain keys, values and password hashes.
  */
-final class PrivateFiles {
+public final class PrivateFiles {
     private static final boolean POSIX =
             FileSystems.getDefault().supportedFileAttributeViews().contains("posix");
 
     private PrivateFiles() {}
 
     /** Creates an empty file with mode 0600 and syncs its directory. Does nothing if the file exists. */
-    static void createFile(Path file) throws IOException {
+    public static void createFile(Path file) throws IOException {
         try {
             Files.createFile(file, mode("rw-------"));
         } catch (FileAlreadyExistsException e) {
             return;
         }
-        Path parent = file.toAbsolutePath().getParent();
-        if (parent != null) {
-            force(parent);
+        forceDirectoryOf(file);
+    }
+
+    /** Opens a new file with mode 0600 for writing. Fails if it exists. */
+    public static FileChannel open(Path file) throws IOException {
+        return open(file, "rw-------");
+    }
+
+    static FileChannel open(Path file, String permissions) throws IOException {
+        return FileChannel.open(
+                file, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), mode(permissions));
+    }
+
+    /** Creates the missing directories above a file, with mode 0700. */
+    public static void createParents(Path file) throws IOException {
+        if (!Files.exists(directoryOf(file))) {
+            Files.createDirectories(directoryOf(file), mode("rwx------"));
         }
     }
 
+    /** Makes the name of a file durable. */
+    public static void forceDirectoryOf(Path file) throws IOException {
+        force(directoryOf(file));
+    }
+
+    private static Path directoryOf(Path file) {
+        return Objects.requireNonNull(file.toAbsolutePath().getParent());
+    }
+
     /** Creates a directory with mode 0700, and its parents with the umask's mode. */
-    static void createDirectory(Path directory) throws IOException {
+    public static void createDirectory(Path directory) throws IOException {
         if (Files.isDirectory(directory)) {
             return;
         }
-        Path parent = directory.toAbsolutePath().getParent();
-        if (parent != null) {
-            Files.createDirectories(parent);
-        }
+        Files.createDirectories(directoryOf(directory));
         try {
             Files.createDirectory(directory, mode("rwx------"));
         } catch (FileAlreadyExistsException e) {
@@ -49,13 +71,11 @@ final class PrivateFiles {
                 throw e;
             }
         }
-        if (parent != null) {
-            force(parent);
-        }
+        forceDirectoryOf(directory);
     }
 
     /** Deletes the regular files in a directory, and creates the directory if necessary. */
-    static void emptyDirectory(Path directory) throws IOException {
+    public static void emptyDirectory(Path directory) throws IOException {
         createDirectory(directory);
         if (Files.isSymbolicLink(directory)) {
             throw new IOException(directory + " is a symbolic link");
@@ -70,7 +90,7 @@ final class PrivateFiles {
     }
 
     /** Makes the file names in a directory durable. On Linux syncing a file does not do that. */
-    static void force(Path directory) throws IOException {
+    public static void force(Path directory) throws IOException {
         if (POSIX) {
             try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
                 channel.force(true);
