@@ -1,18 +1,17 @@
 package dev.rollcall.registry.agents;
 
+import dev.rollcall.registry.agents.AgentRuns.Run;
+import dev.rollcall.registry.agents.AgentRuns.State;
 import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.KeyBudget;
 import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Pair;
+import dev.rollcall.registry.port.KeyValue.Change;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.LongSupplier;
@@ -22,7 +21,12 @@ import org.jspecify.annotations.Nullable;
 /** Reads the records of all agents, page by page. Thread-safe. */
 @API(status = API.Status.INTERNAL)
 public final class AgentList {
-    private static final int ENTRY_BYTES = 400;
+    private static final int ENTRY_BYTES = 220;
+    private static final Comparator<Entry> ORDER = Comparator.comparing(
+                    (Entry entry) -> entry.agent().id())
+            .thenComparing(Entry::claimant)
+            .thenComparing(entry -> !entry.alive())
+            .thenComparing(entry -> Objects.requireNonNull(entry.agent().started()), Comparator.reverseOrder());
 
     private final KeyValue store;
     private final LongSupplier nowMs;
@@ -68,76 +72,52 @@ public final class AgentList {
      * @param stale whether one member responds, which works without a quorum
      */
     public Future<Listing> read(@Nullable String service, boolean stale) {
-        Scan scan = new Scan(service);
-        return store.scan(AgentRecord.PREFIX, stale, page -> page.forEach(scan::add))
-                .map(end -> scan.result());
+        return read(AgentRecord.PREFIX, service, stale);
     }
 
-    private final class Scan {
-        private final @Nullable String service;
-        private final Instant oldest = Instant.ofEpochMilli(nowMs.getAsLong()).minus(AgentRecord.VANISHED_FOR);
-        private final Map<String, Entry> byKey = new HashMap<>();
-        private final KeyBudget budget = new KeyBudget(maxBytes);
+    /** Like {@link #read(String, boolean)}, for the keys with a prefix. */
+    public Future<Listing> read(String prefix, @Nullable String service, boolean stale) {
+        KeyBudget budget = new KeyBudget(maxBytes);
+        AgentRuns<AgentRecord> runs = new AgentRuns<>(budget, (pair, agent) -> keep(agent, service), AgentList::bytes);
+        return store.scan(prefix, stale, page -> page.forEach(pair -> runs.apply(new Change(pair, false))))
+                .map(end -> runs.listed(nowMs.getAsLong())
+                        .filter(run -> service == null || run.isAlive())
+                        .map(AgentList::entry)
+                        .sorted(ORDER)
+                        .toList())
+                .map(entries -> new Listing(withoutEarlierRuns(entries), budget.hasEvicted()));
+    }
 
-        Scan(@Nullable String service) {
-            this.service = service;
-        }
+    private static @Nullable AgentRecord keep(@Nullable AgentRecord agent, @Nullable String service) {
+        return agent != null
+                        && (service == null || agent.usesMore() || agent.uses().contains(service))
+                ? agent.shown(agent.role(), agent.services())
+                : null;
+    }
 
-        /** The key with the lease follows that of its record. */
-        void add(Pair pair) {
-            String key = pair.key();
-            if (key.endsWith(AgentRecord.ALIVE)) {
-                byKey.computeIfPresent(
-                        key.substring(0, key.length() - AgentRecord.ALIVE.length()),
-                        (record, entry) -> new Entry(
-                                entry.agent(),
-                                true,
-                                entry.claimant(),
-                                pair.value().equals(AgentRecord.HANDED_OVER)));
-                return;
+    private static long bytes(AgentRecord agent) {
+        return ENTRY_BYTES
+                + Footprint.of(agent.id(), agent.address(), agent.role(), agent.zone(), agent.version())
+                + Footprint.of(agent.services().toArray(String[]::new))
+                + Footprint.of(agent.conflicts().toArray(String[]::new));
+    }
+
+    private static Entry entry(Run<AgentRecord> run) {
+        String claimant = AgentRecord.isTrusted(run.key()) ? "" : KeyBudget.ownerOf(run.key());
+        return new Entry(run.content(), run.isAlive(), claimant, run.state() == State.HANDED_OVER);
+    }
+
+    private static List<Entry> withoutEarlierRuns(List<Entry> sorted) {
+        List<Entry> shown = new ArrayList<>();
+        Set<List<String>> seen = new HashSet<>();
+        for (Entry entry : sorted) {
+            AgentRecord agent = entry.agent();
+            boolean first = seen.add(List.of(entry.claimant(), agent.id()));
+            boolean firstAtAddress = seen.add(List.of(entry.claimant(), agent.id(), agent.address()));
+            if (first || (entry.alive() && (firstAtAddress || !agent.conflicts().isEmpty()))) {
+                shown.add(entry);
             }
-            AgentRecord agent = AgentRecord.decode(pair.value());
-            if (agent != null && isWanted(agent)) {
-                String claimant = AgentRecord.isTrusted(key) ? "" : KeyBudget.ownerOf(key);
-                byKey.put(key, new Entry(agent.shown(agent.role(), agent.services()), false, claimant));
-                long bytes = ENTRY_BYTES
-                        + Footprint.of(key, agent.id(), agent.address(), agent.role(), agent.zone(), agent.version())
-                        + Footprint.of(agent.services().toArray(String[]::new))
-                        + Footprint.of(agent.conflicts().toArray(String[]::new));
-                budget.put(key, bytes).forEach(byKey::remove);
-            }
         }
-
-        private boolean isWanted(AgentRecord agent) {
-            return (agent.vanished() == null || agent.vanished().isAfter(oldest))
-                    && (service == null || agent.usesMore() || agent.uses().contains(service));
-        }
-
-        Listing result() {
-            List<Entry> entries = new ArrayList<>(byKey.values());
-            entries.sort(Comparator.comparing((Entry entry) -> entry.agent().id())
-                    .thenComparing(Entry::claimant)
-                    .thenComparing(entry -> !entry.alive())
-                    .thenComparing(
-                            entry -> Objects.requireNonNull(entry.agent().started()), Comparator.reverseOrder()));
-            List<Entry> shown = new ArrayList<>();
-            Set<String> addresses = new HashSet<>();
-            List<String> previous = List.of();
-            for (Entry entry : entries) {
-                List<String> identity = List.of(entry.claimant(), entry.agent().id());
-                boolean first = !identity.equals(previous);
-                if (first) {
-                    previous = identity;
-                    addresses.clear();
-                }
-                if ((addresses.add(entry.agent().address())
-                                || !entry.agent().conflicts().isEmpty())
-                        && (first || entry.alive())
-                        && (service == null || entry.alive())) {
-                    shown.add(entry);
-                }
-            }
-            return new Listing(shown, budget.hasEvicted());
-        }
+        return shown;
     }
 }

@@ -168,9 +168,8 @@ public final class NodeList {
             external.hosts.addTo(withoutAgent, loop.currentTimeMillis());
             for (Server server : servers) {
                 Agent agent = server.responds() ? Agent.ALIVE : Agent.VANISHED;
-                byName.put(
-                        server.name(),
-                        agents.hosts.describe(new Host(server.name(), server.address(), agent, NodeState.NONE, 0)));
+                Host member = new Host(server.name(), server.address(), agent, NodeState.NONE, 0);
+                byName.put(server.name(), agents.hosts.describe(member, loop.currentTimeMillis()));
             }
             agents.hosts.addTo(byName, loop.currentTimeMillis(), withoutAgent::containsKey);
             byName.merge(

@@ -1,16 +1,17 @@
 package dev.rollcall.registry.agents;
 
+import dev.rollcall.registry.agents.AgentRuns.Run;
 import dev.rollcall.registry.agents.Nodes.Agent;
 import dev.rollcall.registry.agents.Nodes.Host;
 import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.KeyBudget;
+import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -20,128 +21,67 @@ import org.jspecify.annotations.Nullable;
 
 /** What the records of agents and of external nodes say about their hosts. Confined to one thread. */
 final class StoredHosts {
-    private static final int ENTRY_BYTES = 320;
+    private static final int ENTRY_BYTES = 140;
 
     /** Among users, a name belongs to a running agent, then to a trusted one, then to the one that has claimed it first. */
-    private static final Comparator<Run> FIRST_CLAIM = Comparator.comparing(
-                    (Run run) -> run.host().agent())
+    private static final Comparator<Run<Claim>> FIRST_CLAIM = Comparator.comparing((Run<Claim> run) -> !run.isAlive())
             .thenComparing(run -> !AgentRecord.isTrusted(run.key()))
-            .thenComparingLong(Run::claimedAt);
+            .thenComparingLong(run -> run.content().since());
 
-    private final Map<String, Run> runs = new HashMap<>();
-    private final KeyBudget budget;
+    private final AgentRuns<Claim> runs;
 
-    /** @param claimedAt revision since which the key has had this name */
-    private record Run(
-            String key,
-            Host host,
-            Instant started,
-            @Nullable Instant vanished,
-            long claimedAt,
-            boolean client) {
-        Run with(Agent agent, long revision) {
-            return new Run(
-                    key,
-                    new Host(host.name(), host.address(), agent, host.state(), revision),
-                    started,
-                    vanished,
-                    claimedAt,
-                    client);
-        }
-
+    /** @param since revision since which the key has had this name */
+    private record Claim(String name, String address, NodeState state, Instant started, long since, boolean client) {
         /** As objects, short texts take several times their size in JSON. */
         long bytes() {
-            return ENTRY_BYTES
-                    + Footprint.of(key, host.name(), host.address())
-                    + 4 * Footprint.of(host.state().encode());
+            return ENTRY_BYTES + Footprint.of(name, address) + 4 * Footprint.of(state.encode());
         }
     }
 
     /** @param maxBytes limit of the memory; above it, hosts of the largest user are left out */
     StoredHosts(long maxBytes) {
-        this.budget = new KeyBudget(maxBytes);
+        this.runs = new AgentRuns<>(new KeyBudget(maxBytes), StoredHosts::claim, Claim::bytes);
     }
 
     /** Returns whether a host has changed. Most changes of the record of an agent concern only its services. */
     boolean apply(List<Change> changes) {
         boolean differs = false;
         for (Change change : changes) {
-            differs |= apply(change);
+            differs |= runs.apply(change);
         }
         return differs;
     }
 
-    private boolean apply(Change change) {
-        Pair pair = change.pair();
-        boolean isLease =
-                pair.key().startsWith(AgentRecord.PREFIX) && pair.key().endsWith(AgentRecord.ALIVE);
-        String key = isLease ? pair.key().substring(0, pair.key().length() - AgentRecord.ALIVE.length()) : pair.key();
-        Run before = runs.get(key);
-        Run after;
-        if (isLease) {
-            after = before == null
-                    ? null
-                    : before.with(change.deleted() ? Agent.VANISHED : Agent.ALIVE, pair.modRevision());
-        } else {
-            after = change.deleted()
-                    ? null
-                    : decode(
-                            pair,
-                            before == null ? Agent.VANISHED : before.host().agent());
-        }
-        if (after != null
-                && before != null
-                && after.with(after.host().agent(), before.host().revision()).equals(before)) {
-            return false;
-        }
-        if (after == null) {
-            budget.remove(key);
-            return runs.remove(key) != null;
-        }
-        boolean wasFull = isFull();
-        runs.put(key, after);
-        List<String> evicted = budget.put(key, after.bytes());
-        evicted.forEach(runs::remove);
-        return before != null || !wasFull || !evicted.equals(List.of(key));
-    }
-
-    /** @param agent as far as it is known: the key with the lease follows that of the record */
-    private static @Nullable Run decode(Pair pair, Agent agent) {
+    private static @Nullable Claim claim(Pair pair, @Nullable AgentRecord stored) {
         if (pair.key().startsWith(ExternalNode.PREFIX)) {
             ExternalNode node = ExternalNode.decode(pair);
-            return node == null
-                    ? null
-                    : new Run(
-                            pair.key(),
-                            new Host(node.name(), node.address(), Agent.NONE, node.state(), pair.modRevision()),
-                            Instant.EPOCH,
-                            null,
-                            0,
-                            false);
+            return node == null ? null : new Claim(node.name(), node.address(), node.state(), Instant.EPOCH, 0, false);
         }
-        AgentRecord stored = AgentRecord.decode(pair.value());
         if (stored == null || stored.started() == null) {
             return null;
         }
         // A key that was created under another name proves no age.
         boolean named = AgentRecord.agentOf(pair.key())
                 .endsWith("/" + URLEncoder.encode(stored.id(), StandardCharsets.UTF_8) + "/");
-        return new Run(
-                pair.key(),
-                new Host(stored.id(), stored.address(), agent, stored.node(), pair.modRevision()),
-                stored.started(),
-                stored.vanished(),
-                named ? pair.createRevision() : Long.MAX_VALUE,
-                stored.role().equals("client"));
+        long since = named ? pair.createRevision() : Long.MAX_VALUE;
+        boolean client = stored.role().equals("client");
+        return new Claim(stored.id(), stored.address(), stored.node(), stored.started(), since, client);
+    }
+
+    private static Host host(Run<Claim> run) {
+        Claim claim = run.content();
+        Agent absent = run.key().startsWith(ExternalNode.PREFIX) ? Agent.NONE : Agent.VANISHED;
+        Agent agent = run.isAlive() ? Agent.ALIVE : absent;
+        return new Host(claim.name(), claim.address(), agent, claim.state(), run.revision());
     }
 
     /** Whether a record was left out. */
     boolean isFull() {
-        return budget.hasEvicted();
+        return runs.budget().hasEvicted();
     }
 
     boolean hasSpaceAgain() {
-        return budget.hasSpaceAgain();
+        return runs.budget().hasSpaceAgain();
     }
 
     /** Adds the hosts whose name is not taken, without agents that have vanished long ago. */
@@ -151,34 +91,34 @@ final class StoredHosts {
 
     /** @param reserved selects the names for which the record of a service's user does not count */
     void addTo(Map<String, Host> byName, long nowMs, Predicate<String> reserved) {
-        Instant oldest = Instant.ofEpochMilli(nowMs).minus(AgentRecord.VANISHED_FOR);
-        Map<String, Run> best = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-        runs.values().stream()
-                .filter(run -> run.vanished() == null || run.vanished().isAfter(oldest))
+        Map<String, Run<Claim>> best = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        runs.listed(nowMs)
                 .filter(run -> AgentRecord.isTrusted(run.key())
-                        || !reserved.test(run.host().name()))
+                        || !reserved.test(run.content().name()))
                 .sorted(FIRST_CLAIM)
-                .forEach(run -> best.merge(run.host().name(), run, StoredHosts::laterOfOneUser));
-        best.values().forEach(run -> byName.putIfAbsent(run.host().name(), run.host()));
+                .forEach(run -> best.merge(run.content().name(), run, StoredHosts::laterOfOneUser));
+        best.values().forEach(run -> byName.putIfAbsent(run.content().name(), host(run)));
     }
 
-    private static Run laterOfOneUser(Run first, Run other) {
+    private static Run<Claim> laterOfOneUser(Run<Claim> first, Run<Claim> other) {
         boolean replaces = KeyBudget.ownerOf(first.key()).equals(KeyBudget.ownerOf(other.key()))
-                && first.host().agent() == other.host().agent()
-                && other.started().isAfter(first.started());
+                && first.isAlive() == other.isAlive()
+                && other.content().started().isAfter(first.content().started());
         return replaces ? other : first;
     }
 
     /** Returns a member as its record describes it. A voter may have any user, but only a trusted record gives it another address. */
-    Host describe(Host member) {
+    Host describe(Host member, long nowMs) {
         return named(member.name())
-                .filter(run -> AgentRecord.isTrusted(run.key()) || !run.client())
-                .min(Comparator.comparing((Run run) -> !AgentRecord.isTrusted(run.key()))
-                        .thenComparing(run -> run.host().agent())
-                        .thenComparing(Run::client)
-                        .thenComparing(Run::started, Comparator.reverseOrder()))
+                .filter(run -> run.isListed(nowMs))
+                .filter(run ->
+                        AgentRecord.isTrusted(run.key()) || !run.content().client())
+                .min(Comparator.comparing((Run<Claim> run) -> !AgentRecord.isTrusted(run.key()))
+                        .thenComparing(run -> !run.isAlive())
+                        .thenComparing(run -> run.content().client())
+                        .thenComparing(run -> run.content().started(), Comparator.reverseOrder()))
                 .map(run -> {
-                    Host stored = run.host();
+                    Host stored = host(run);
                     return AgentRecord.isTrusted(run.key()) && !stored.address().isEmpty()
                             ? stored
                             : new Host(
@@ -190,13 +130,13 @@ final class StoredHosts {
     /** Returns the keys with the name of a listed host whose agent has vanished, or that are claims which have not got that name. */
     List<String> obsoleteKeys(Host listed) {
         return named(listed.name())
-                .filter(run -> run.host().agent() == Agent.VANISHED
-                        || (!AgentRecord.isTrusted(run.key()) && run.host().revision() != listed.revision()))
+                .filter(run ->
+                        !run.isAlive() || (!AgentRecord.isTrusted(run.key()) && run.revision() != listed.revision()))
                 .map(Run::key)
                 .toList();
     }
 
-    private Stream<Run> named(String name) {
-        return runs.values().stream().filter(run -> run.host().name().equalsIgnoreCase(name));
+    private Stream<Run<Claim>> named(String name) {
+        return runs.all().stream().filter(run -> run.content().name().equalsIgnoreCase(name));
     }
 }

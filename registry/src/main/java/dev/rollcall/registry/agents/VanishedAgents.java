@@ -1,9 +1,9 @@
 package dev.rollcall.registry.agents;
 
 import dev.rollcall.net.store.KeyMirror;
+import dev.rollcall.registry.agents.AgentRuns.Run;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
-import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.KeyBudget;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
@@ -23,10 +23,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
@@ -45,17 +44,14 @@ public final class VanishedAgents {
     /** Agents that have lost their lease in an outage get some time to return without a write for each. */
     private static final long DELAY_MS = 1_000;
 
-    private static final int RUN_BYTES = 180;
-
     private final EventLoopExecutor loop;
     private final KeyValue store;
     private final long maxBytes;
 
-    /** By key of the record. */
-    private final NavigableMap<String, Run> runs = new TreeMap<>();
+    /** Each has the revision of its record, which may be invalid. */
+    private volatile AgentRuns<Long> runs;
 
     private @Nullable KeyMirror<Change> mirror;
-    private volatile KeyBudget budget;
     private long timer = -1;
     private boolean due;
     private boolean listing;
@@ -63,22 +59,16 @@ public final class VanishedAgents {
     private volatile int alive;
     private volatile int vanished;
 
-    private static final class Run {
-        boolean alive;
-
-        /** Of the record; 0 if there is none. */
-        long revision;
-
-        /** 0 until the time is in the record. */
-        long vanishedMs;
-    }
-
     /** @param maxBytes limit of the memory; above it, agents of the largest user are not followed */
     public VanishedAgents(EventLoopExecutor loop, KeyValue store, long maxBytes) {
         this.loop = loop;
         this.store = store;
         this.maxBytes = maxBytes;
-        this.budget = new KeyBudget(maxBytes);
+        this.runs = noRuns(maxBytes);
+    }
+
+    private static AgentRuns<Long> noRuns(long maxBytes) {
+        return new AgentRuns<>(new KeyBudget(maxBytes), (pair, agent) -> pair.modRevision(), revision -> 0);
     }
 
     public void start() {
@@ -120,8 +110,7 @@ public final class VanishedAgents {
     private void clear() {
         loop.cancel(timer);
         due = false;
-        runs.clear();
-        budget = new KeyBudget(maxBytes);
+        runs = noRuns(maxBytes);
     }
 
     /** No sweep runs during a list, which may end a page between the two keys of an agent. */
@@ -133,7 +122,7 @@ public final class VanishedAgents {
 
         @Override
         public void add(List<Change> page) {
-            page.forEach(VanishedAgents.this::apply);
+            page.forEach(runs::apply);
         }
 
         @Override
@@ -144,44 +133,8 @@ public final class VanishedAgents {
     }
 
     private void apply(List<Change> changes) {
-        changes.forEach(this::apply);
+        changes.forEach(runs::apply);
         sweepSoon();
-    }
-
-    private void apply(Change change) {
-        Pair pair = change.pair();
-        boolean isLease = pair.key().endsWith(AgentRecord.ALIVE);
-        String key = isLease ? pair.key().substring(0, pair.key().length() - AgentRecord.ALIVE.length()) : pair.key();
-        Run run = runs.get(key);
-        if (run == null) {
-            // A record that is followed without its lease would count as vanished.
-            if (change.deleted() || isLease) {
-                return;
-            }
-            run = new Run();
-            runs.put(key, run);
-            budget.put(key, RUN_BYTES + Footprint.of(key)).forEach(runs::remove);
-        }
-        if (isLease) {
-            run.alive = !change.deleted();
-        } else if (change.deleted()) {
-            runs.remove(key);
-            budget.remove(key);
-        } else {
-            AgentRecord agent = AgentRecord.decode(pair.value());
-            Instant since = agent == null ? null : agent.vanished();
-            run.revision = pair.modRevision();
-            run.vanishedMs = since == null ? 0 : millis(since);
-        }
-    }
-
-    /** Limits a time that any client of the store may have written. */
-    private long millis(Instant time) {
-        return time.isAfter(now()) ? loop.currentTimeMillis() : time.isAfter(Instant.EPOCH) ? time.toEpochMilli() : 1;
-    }
-
-    private Instant now() {
-        return Instant.ofEpochMilli(loop.currentTimeMillis());
     }
 
     private void sweepSoon() {
@@ -197,33 +150,29 @@ public final class VanishedAgents {
         if (listing || mirror == null) {
             return;
         }
-        Set<String> running = new HashSet<>();
-        runs.forEach((key, run) -> {
-            if (run.alive) {
-                running.add(AgentRecord.agentOf(key));
-            }
-        });
-        long oldestMs = loop.currentTimeMillis() - AgentRecord.VANISHED_FOR.toMillis();
+        Set<String> running = runs.all().stream()
+                .filter(Run::isAlive)
+                .map(run -> AgentRecord.agentOf(run.key()))
+                .collect(Collectors.toSet());
         Map<String, Set<String>> byUser = new HashMap<>();
         Deque<Supplier<Future<?>>> writes = new ArrayDeque<>();
-        // The last run of an agent comes first.
-        runs.descendingMap().forEach((key, run) -> {
-            if (run.alive) {
-                return;
+        for (Run<Long> run : runs.all()) {
+            if (run.isAlive()) {
+                continue;
             }
+            String key = run.key();
             String agent = AgentRecord.agentOf(key);
             Set<String> listed = byUser.computeIfAbsent(KeyBudget.ownerOf(key), user -> new HashSet<>());
-            long revision = run.revision;
-            boolean ended = run.vanishedMs != 0 && run.vanishedMs < oldestMs;
+            boolean ended = !run.isListed(loop.currentTimeMillis());
             if (ended || running.contains(agent) || listed.size() >= MAX_VANISHED || !listed.add(agent)) {
-                writes.add(() -> writeIfVanished(key, revision, new Delete(key)));
-            } else if (run.vanishedMs == 0) {
+                writes.add(() -> writeIfVanished(key, run.content(), new Delete(key)));
+            } else if (run.vanished() == null) {
                 writes.add(() -> stamp(key));
             }
-        });
+        }
         alive = running.size();
         vanished = byUser.values().stream().mapToInt(Set::size).sum();
-        timer = loop.after(SWEEP_MS, budget.hasSpaceAgain() ? mirror::start : this::sweep);
+        timer = loop.after(SWEEP_MS, runs.budget().hasSpaceAgain() ? mirror::start : this::sweep);
         if (!sweeping) {
             sweeping = true;
             writeNext(writes);
@@ -246,24 +195,18 @@ public final class VanishedAgents {
     }
 
     private Future<?> stamp(String key) {
-        String time = now().toString();
+        String time = Instant.ofEpochMilli(loop.currentTimeMillis()).toString();
         return store.txn(List.of(), List.of(new Get(key)), List.of()).compose(read -> {
             Pair pair = read.found().isEmpty() ? null : read.found().get(0);
             AgentRecord agent = pair == null ? null : AgentRecord.decode(pair.value());
             if (pair == null || (agent != null && agent.vanished() != null)) {
                 return Future.succeededFuture();
             }
-            return writeIfVanished(
-                    key,
-                    pair.modRevision(),
-                    agent == null
-                            ? new Delete(key)
-                            : new Put(
-                                    key,
-                                    new JsonObject(pair.value())
-                                            .put("vanished", time)
-                                            .encode(),
-                                    0));
+            if (agent == null) {
+                return writeIfVanished(key, pair.modRevision(), new Delete(key));
+            }
+            String stamped = new JsonObject(pair.value()).put("vanished", time).encode();
+            return writeIfVanished(key, pair.modRevision(), new Put(key, stamped, 0));
         });
     }
 
@@ -276,6 +219,6 @@ public final class VanishedAgents {
 
     /** Returns the estimated memory of the agents that are followed. Any thread. */
     public long heapBytes() {
-        return budget.bytes();
+        return runs.budget().bytes();
     }
 }

@@ -1,8 +1,8 @@
 package dev.rollcall.registry.local;
 
 import dev.rollcall.net.text.PlainText;
+import dev.rollcall.registry.agents.AgentList;
 import dev.rollcall.registry.agents.AgentRecord;
-import dev.rollcall.registry.port.KeyValue.Pair;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,6 +15,7 @@ final class Namesakes {
     private static final Logger LOG = LoggerFactory.getLogger(Namesakes.class);
     private static final long DELAY_MS = 3_000;
     private static final int LOOKS = 3;
+    private static final long MAX_BYTES = 256 << 10;
 
     private final Registration.Shared shared;
     private final Registrations registrations;
@@ -40,12 +41,14 @@ final class Namesakes {
     private void look(int looks) {
         lookLater(looks - 1);
         String prefix = AgentRecord.agentOf(AgentRecord.key(shared.user().or(""), shared.agent()));
-        var unused = shared.store().scan(prefix, false, page -> shared.loop().run(() -> page.forEach(this::report)));
+        new AgentList(shared.store(), shared.loop()::currentTimeMillis, MAX_BYTES)
+                .read(prefix, null, false)
+                .onSuccess(runs -> shared.loop().run(() -> runs.entries().forEach(this::report)));
     }
 
-    private void report(Pair pair) {
-        AgentRecord other = AgentRecord.decode(pair.value());
-        if (other == null || other.vanished() != null) {
+    private void report(AgentList.Entry run) {
+        AgentRecord other = run.agent();
+        if (!run.alive() || run.handedOver()) {
             return;
         }
         List<String> taken = registrations.all().stream()
