@@ -1,7 +1,8 @@
 package dev.rollcall.registry.history;
 
 import dev.rollcall.net.Backoff;
-import dev.rollcall.registry.history.RecorderElection.Delay;
+import dev.rollcall.registry.election.RecorderElection;
+import dev.rollcall.registry.election.RecorderElection.Delay;
 import dev.rollcall.registry.history.RecordingSession.Limits;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.port.KeyValue;
@@ -30,7 +31,7 @@ public final class History {
     public static final int MAX_PENDING = 20_000;
 
     /** Names the agent that records. */
-    public static final String RECORDER_KEY = "rollcall/history-recorder";
+    public static final String RECORDER_KEY = RecorderElection.KEY;
 
     /** A table of single services has none with instances. */
     private static final long UNKNOWN = -1;
@@ -100,7 +101,8 @@ public final class History {
         this.emptyRevision = emptyRevision;
         this.reader = new HistoryReader(loop, store);
         this.recorder = new Recorder(loop, store, limits, new Backoff(50, 5_000, loop.random()));
-        this.election = new RecorderElection(loop, store, agent, delay, recorder);
+        this.election = new RecorderElection(loop, store, agent, delay);
+        election.addDuty(recorder::start, recorder::stop);
     }
 
     /** Takes part in the election of the recorder as soon as there are instances. */

@@ -1,136 +1,21 @@
 package dev.rollcall.registry.local;
 
 import dev.rollcall.registry.agents.ExternalNode;
-import dev.rollcall.registry.local.RequestFailedException.Kind;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Compare;
-import dev.rollcall.registry.port.KeyValue.Delete;
-import dev.rollcall.registry.port.KeyValue.Get;
-import dev.rollcall.registry.port.KeyValue.Op;
-import dev.rollcall.registry.port.KeyValue.Put;
 import io.vertx.core.Future;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeoutException;
-import java.util.function.Function;
-import java.util.function.UnaryOperator;
-import org.apiguardian.api.API;
 
-/** Changes the records of hosts without an agent, and their copies in the services on them. Thread-safe. */
-@API(status = API.Status.INTERNAL)
-public final class ExternalNodes {
-    private static final long CALL_TIMEOUT_MS = 5_000;
-    private static final int ATTEMPTS = 10;
-
-    private final EventLoopExecutor loop;
-    private final KeyValue store;
-    private final ExternalServices services;
-
-    /** @param revision of the last change; 0 if the key does not exist */
+/** @deprecated use {@link dev.rollcall.registry.external.ExternalNodes} */
+@Deprecated(since = "0.3.0")
+public final class ExternalNodes extends dev.rollcall.registry.external.ExternalNodes {
     public record Stored(Optional<ExternalNode> node, long revision) {}
 
-    /** @param store reads the records */
     public ExternalNodes(EventLoopExecutor loop, KeyValue store, ExternalServices services) {
-        this.loop = loop;
-        this.store = store;
-        this.services = services;
+        super(loop, store, services);
     }
 
     public Future<Stored> read(String name) {
-        return loop.call(() -> loop.withTimeout(
-                        CALL_TIMEOUT_MS, store.txn(List.of(), List.of(new Get(ExternalNode.key(name))), List.of()))
-                .map(read -> read.found().stream()
-                        .map(pair -> new Stored(Optional.ofNullable(ExternalNode.decode(pair)), pair.modRevision()))
-                        .findFirst()
-                        .orElse(new Stored(Optional.empty(), 0))));
-    }
-
-    /**
-     * Creates, changes or deletes a node.
-     *
-     * @param change gets the current node, and returns none to delete it; may run more than once
-     * @return the revision of the write; 0 if there was none
-     */
-    public Future<Long> change(String name, UnaryOperator<Optional<ExternalNode>> change, StoreWriter writer) {
-        return loop.call(() -> change(name, change, writer, ATTEMPTS));
-    }
-
-    private Future<Long> change(
-            String name, UnaryOperator<Optional<ExternalNode>> change, StoreWriter writer, int attempts) {
-        return read(name, attempts).compose(stored -> {
-            Optional<ExternalNode> changed = change.apply(stored.node());
-            if (changed.equals(stored.node())) {
-                return Future.succeededFuture(0L);
-            }
-            String key = ExternalNode.key(name);
-            Op write = changed.<Op>map(node -> new Put(key, node.encode(), 0)).orElse(new Delete(key));
-            return (stored.revision() == 0 ? requireRoom() : Future.<Void>succeededFuture())
-                    .compose(room -> loop.withTimeout(
-                            CALL_TIMEOUT_MS,
-                            writer.write(List.of(new Compare(key, stored.revision())), List.of(write))))
-                    .compose(result -> result.succeeded()
-                            ? Future.succeededFuture(result.revision())
-                            : change(name, change, writer, attempts - 1));
-        });
-    }
-
-    private Future<Stored> read(String name, int attempts) {
-        return attempts > 0
-                ? read(name)
-                : Future.failedFuture(
-                        new RequestFailedException(Kind.UNAVAILABLE, "the node keeps changing: try again"));
-    }
-
-    private Future<Void> requireRoom() {
-        KeyValue.Range all =
-                new KeyValue.Range(ExternalNode.PREFIX, ExternalNode.PREFIX + Character.MAX_VALUE, 1, true, 0, false);
-        return loop.withTimeout(CALL_TIMEOUT_MS, store.sample(all, 0))
-                .compose(sample -> sample.keys() < ExternalNode.MAX
-                        ? Future.succeededFuture()
-                        : Future.failedFuture(new RequestFailedException(
-                                Kind.CONFLICT,
-                                "there are " + ExternalNode.MAX + " external nodes already: deregister some")));
-    }
-
-    /**
-     * Copies a node into its services. These are separate transactions, so it repeats until the node has not changed meanwhile.
-     *
-     * @param writers returns the writer for a service
-     */
-    public Future<Void> copyToServices(String name, Function<String, StoreWriter> writers) {
-        return copyToServices(name, writers, 0, ATTEMPTS);
-    }
-
-    private Future<Void> copyToServices(String name, Function<String, StoreWriter> writers, long copied, int attempts) {
-        return read(name, attempts).compose(stored -> {
-            ExternalNode node = stored.node().orElse(null);
-            if (node == null || stored.revision() == copied) {
-                return Future.succeededFuture();
-            }
-            return services.list(one ->
-                            one.node().equalsIgnoreCase(name) && !one.equals(one.on(node.address(), node.state())))
-                    .compose(outdated -> {
-                        // Any user can put a service on the node. One that cannot be changed must not hold back the
-                        // others.
-                        List<Future<?>> changes = new ArrayList<>();
-                        Future<?> last = Future.succeededFuture();
-                        for (ExternalServices.Entry entry : outdated) {
-                            last = last.transform(previous -> previous.cause() instanceof TimeoutException
-                                    ? Future.failedFuture(previous.cause())
-                                    : services.change(
-                                            entry,
-                                            earlier -> earlier.on(node.address(), node.state()),
-                                            writers.apply(entry.service())));
-                            changes.add(last);
-                        }
-                        return outdated.isEmpty()
-                                ? Future.succeededFuture()
-                                : Future.join(changes)
-                                        .compose(
-                                                done -> copyToServices(name, writers, stored.revision(), attempts - 1));
-                    });
-        });
+        return find(name).map(found -> new Stored(found.node(), found.revision()));
     }
 }

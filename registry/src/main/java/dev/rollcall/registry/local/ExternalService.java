@@ -149,16 +149,16 @@ public record ExternalService(
     }
 
     /** Returns its memory at the agent that checks it, which has the state of the node as objects, as a text and in the record. */
-    long heapBytes() {
+    public long heapBytes() {
         return definition.heapBytes() + 4 * Footprint.of(nodeState.encode());
     }
 
-    static String key(String service, String id) {
+    public static String key(String service, String id) {
         return PREFIX + service + "/" + id;
     }
 
     /** @throws InvalidServiceException if the definition is too large */
-    String encode() {
+    public String encode() {
         return requireSize(DefinitionJson.encode(definition)
                 .put("node", node)
                 .put("nodeAddress", nodeAddress)
@@ -176,7 +176,7 @@ public record ExternalService(
     }
 
     /** @throws InvalidServiceException if the value is not valid, or does not match its key */
-    static ExternalService decode(KeyValue.Pair pair) {
+    public static ExternalService decode(KeyValue.Pair pair) {
         JsonObject encoded = JsonReader.parseObject("it", requireSize(pair.value()));
         JsonReader json = new JsonReader(encoded);
         ExternalService decoded = new ExternalService(
@@ -196,7 +196,7 @@ public record ExternalService(
      *
      * @param stored the instance of the previous definition, whose override and health continue; null for none
      */
-    Instance instanceAfter(@Nullable Instance stored) {
+    public Instance instanceAfter(@Nullable Instance stored) {
         InstanceDetails earlier = stored == null ? InstanceDetails.NONE : stored.details();
         List<CheckSummary> checks = new ArrayList<>();
         for (CheckDefinition check : definition.checks()) {

@@ -1,425 +1,43 @@
 package dev.rollcall.registry.local;
 
-import dev.rollcall.registry.local.RequestFailedException.Kind;
 import dev.rollcall.registry.loop.EventLoopExecutor;
-import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.model.InstanceDetails;
-import dev.rollcall.registry.model.InstanceOverride;
-import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.registry.model.InstanceUsers;
-import dev.rollcall.registry.model.InvalidServiceException;
-import dev.rollcall.registry.model.KeyBudget;
-import dev.rollcall.registry.model.ServiceDefinition;
-import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Compare;
-import dev.rollcall.registry.port.KeyValue.Delete;
-import dev.rollcall.registry.port.KeyValue.Get;
-import dev.rollcall.registry.port.KeyValue.Op;
-import dev.rollcall.registry.port.KeyValue.Pair;
-import dev.rollcall.registry.port.KeyValue.Put;
-import dev.rollcall.registry.port.KeyValueException;
 import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Future;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
-import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
-import org.apiguardian.api.API;
-import org.jspecify.annotations.Nullable;
 
-/**
- * Registers and deregisters services without an agent. A definition and its instance record change in one transaction, and have no
- * lease. {@link ExternalChecker} keeps the status current. Thread-safe.
- */
-@API(status = API.Status.INTERNAL)
-public final class ExternalServices {
-    /** Has the limit in bytes of the agent that checks, while the definitions are large enough for it to matter. */
-    static final String LIMIT_KEY = "rollcall/external-limit";
-
-    /** The reason in the record of an instance that no agent checks. */
-    static final String UNCHECKED = "not checked: its definition is invalid or exceeds the limits of external services";
-
-    private static final long CALL_TIMEOUT_MS = 5_000;
-    private static final long TABLE_TIMEOUT_MS = 2_000;
-    private static final int ATTEMPTS = 10;
-    private static final KeyValue.Range FIRST_KEY =
-            new KeyValue.Range(ExternalService.PREFIX, ExternalService.PREFIX + Character.MAX_VALUE, 1, true, 0, false);
-
-    private final EventLoopExecutor loop;
-    private final KeyValue store;
-    private final EndpointTable table;
-
-    /** @param store reads definitions and records */
-    public ExternalServices(EventLoopExecutor loop, KeyValue store, EndpointTable table) {
-        this.loop = loop;
-        this.store = store;
-        this.table = table;
-    }
-
-    /** What a list says about a definition, which can be large. */
+/** @deprecated use {@link dev.rollcall.registry.external.ExternalServices} */
+@Deprecated(since = "0.3.0")
+public final class ExternalServices extends dev.rollcall.registry.external.ExternalServices {
     public record Entry(String service, String id, String address, int port, String node) {}
 
-    /** The keys of one instance, as they were read together. */
-    private record Stored(
-            String service,
-            String id,
-            @Nullable Pair definition,
-            @Nullable Pair record) {
-        List<Compare> unchanged() {
-            return List.of(
-                    new Compare(ExternalService.key(service, id), definition == null ? 0 : definition.modRevision()),
-                    new Compare(InstanceRecord.instanceKey(service, id), record == null ? 0 : record.modRevision()));
-        }
-
-        /** A record that cannot be decoded counts as absent. */
-        @Nullable
-        Instance instance() {
-            try {
-                return record == null ? null : InstanceRecord.decode(record.key(), record.value());
-            } catch (InvalidServiceException unreadable) {
-                return null;
-            }
-        }
+    public ExternalServices(EventLoopExecutor loop, KeyValue store, EndpointTable table) {
+        super(loop, store, table);
     }
 
-    /** Returns the valid definitions that match, up to twice {@link ExternalService#MAX}, because some may be unchecked. */
     public Future<List<Entry>> list(Predicate<ExternalService> wanted) {
-        return list("", wanted);
+        return matching(wanted)
+                .map(all -> all.stream()
+                        .map(one -> new Entry(one.service(), one.id(), one.address(), one.port(), one.node()))
+                        .toList());
     }
 
-    /** Returns the definitions with an id, in all services. */
     public Future<List<Entry>> withId(String id) {
-        return list("/" + id, one -> true);
+        return list(one -> one.id().equals(id));
     }
 
-    private Future<List<Entry>> list(String keySuffix, Predicate<ExternalService> wanted) {
-        Map<String, Entry> found = new TreeMap<>();
-        KeyBudget budget = new KeyBudget(Long.MAX_VALUE, 2 * ExternalService.MAX);
-        return scan(keySuffix, one -> {
-                    if (wanted.test(one)) {
-                        ServiceDefinition definition = one.definition();
-                        String key = ExternalService.key(one.service(), one.id());
-                        found.put(
-                                key,
-                                new Entry(
-                                        one.service(),
-                                        one.id(),
-                                        String.valueOf(definition.address()),
-                                        definition.port(),
-                                        one.node()));
-                        budget.put(key, 0).forEach(found::remove);
-                    }
-                })
-                .map(scanned -> List.copyOf(found.values()));
-    }
-
-    /**
-     * Returns one of the definitions of a node.
-     *
-     * @deprecated the user of any service can name any node; use {@link #list} and {@link #find}
-     */
-    @Deprecated(since = "0.3.0")
     public Future<Optional<ExternalService>> anyOfNode(String node) {
         return list(one -> one.node().equals(node))
-                .compose(all -> all.isEmpty() ? Future.succeededFuture(Optional.empty()) : find(all.get(0)));
+                .compose(all -> all.isEmpty()
+                        ? Future.succeededFuture(Optional.empty())
+                        : find(all.get(0).service(), all.get(0).id()));
     }
 
-    /** Whether there is any definition. */
-    public Future<Boolean> exist() {
-        return loop.call(() ->
-                loop.withTimeout(CALL_TIMEOUT_MS, store.sample(FIRST_KEY, 0)).map(sample -> sample.keys() > 0));
-    }
-
-    /** Returns a listed definition, unless it is gone. */
-    public Future<Optional<ExternalService>> find(Entry entry) {
-        return loop.call(() -> read(entry.service(), entry.id(), 1)
-                .map(stored -> Optional.ofNullable(decodeOrNull(stored.definition()))));
-    }
-
-    private Future<KeyValue.Scan> scan(String keySuffix, Consumer<ExternalService> valid) {
-        return loop.call(() -> loop.withTimeout(CALL_TIMEOUT_MS, store.scan(ExternalService.PREFIX, false, page -> {
-            for (Pair pair : page) {
-                ExternalService one = pair.key().endsWith(keySuffix) ? decodeOrNull(pair) : null;
-                if (one != null) {
-                    valid.accept(one);
-                }
-            }
-        })));
-    }
-
-    private static @Nullable ExternalService decodeOrNull(@Nullable Pair pair) {
-        try {
-            return pair == null ? null : ExternalService.decode(pair);
-        } catch (InvalidServiceException loggedByTheChecker) {
-            return null;
-        }
-    }
-
-    /**
-     * Registers an instance or replaces its definition, and completes when lookups at this agent show it.
-     *
-     * @param define gets the current definition, or null; may run more than once
-     */
-    public Future<Instance> register(
-            String service,
-            String id,
-            Function<@Nullable ExternalService, ExternalService> define,
-            StoreWriter writer) {
-        return loop.call(() -> register(service, id, define, writer, ATTEMPTS));
-    }
-
-    /** Like {@link #register}, for a definition that exists. */
     public Future<Instance> change(Entry entry, UnaryOperator<ExternalService> change, StoreWriter writer) {
-        return register(
-                entry.service(),
-                entry.id(),
-                earlier -> {
-                    if (earlier == null) {
-                        throw new RequestFailedException(
-                                Kind.UNAVAILABLE,
-                                entry.service() + "/" + entry.id() + " has just been deregistered: try again");
-                    }
-                    return change.apply(earlier);
-                },
-                writer);
-    }
-
-    private Future<Instance> register(
-            String service,
-            String id,
-            Function<@Nullable ExternalService, ExternalService> define,
-            StoreWriter writer,
-            int attempts) {
-        return read(service, id, attempts).compose(stored -> {
-            Instance earlier = stored.instance();
-            requireExternal(earlier);
-            ExternalService before = decodeOrNull(stored.definition());
-            ExternalService external = define.apply(before);
-            String value = external.encode();
-            if (earlier != null
-                    && stored.definition() != null
-                    && stored.definition().value().equals(value)) {
-                return Future.succeededFuture(earlier);
-            }
-            Instance instance = external.instanceAfter(earlier);
-            List<Op> writes = writesOf(instance);
-            writes.add(new Put(ExternalService.key(service, id), value, 0));
-            // A change that ends the traffic is never refused.
-            boolean grows = before == null || (instance.isEndpoint() && external.heapBytes() > before.heapBytes());
-            return (grows ? requireRoom(external) : Future.<Void>succeededFuture())
-                    .compose(room -> write(stored, writes, writer))
-                    .compose(result -> result.succeeded()
-                            ? shown(service, result.revision()).map(instance)
-                            : register(service, id, define, writer, attempts - 1));
-        });
-    }
-
-    private static void requireExternal(@Nullable Instance stored) {
-        if (stored != null && !stored.details().external()) {
-            throw new RequestFailedException(
-                    Kind.CONFLICT,
-                    stored.service() + "/" + stored.id() + " is not external: the agent "
-                            + stored.agent().id()
-                            + " has registered it. Use another id, drain it, or deregister it at that agent");
-        }
-    }
-
-    /** Reads all definitions only if a limit is near. */
-    private Future<Void> requireRoom(ExternalService added) {
-        Future<Long> limit = loop.withTimeout(
-                        CALL_TIMEOUT_MS, store.txn(List.of(), List.of(new Get(LIMIT_KEY)), List.of()))
-                .map(read -> read.found().isEmpty()
-                        ? Long.MAX_VALUE
-                        : Math.max(0, Long.parseLong(read.found().get(0).value())))
-                .otherwise(Long.MAX_VALUE);
-        return loop.withTimeout(CALL_TIMEOUT_MS, store.sample(FIRST_KEY, 0))
-                .compose(sample ->
-                        limit.compose(maxBytes -> sample.keys() < ExternalService.MAX && maxBytes == Long.MAX_VALUE
-                                ? Future.succeededFuture()
-                                : requireShare(added, maxBytes)));
-    }
-
-    /** Fails if the checker would leave out this definition, rather than one of a larger service. */
-    private Future<Void> requireShare(ExternalService added, long maxBytes) {
-        KeyBudget budget = new KeyBudget(maxBytes, ExternalService.MAX);
-        String key = ExternalService.key(added.service(), added.id());
-        return scan("", one -> budget.put(ExternalService.key(one.service(), one.id()), one.heapBytes()))
-                .map(scanned -> {
-                    if (budget.put(key, added.heapBytes()).contains(key)) {
-                        throw new InvalidServiceException((budget.bytes() + added.heapBytes() > maxBytes
-                                        ? "the external services would exceed the " + maxBytes
-                                                + " bytes of the agent that checks them: use fewer tags and checks, give the voters more memory,"
-                                        : "there are " + ExternalService.MAX + " external instances already:")
-                                + " deregister some, or register the service with an agent");
-                    }
-                    return null;
-                });
-    }
-
-    private static List<Op> writesOf(Instance instance) {
-        String endpoint = InstanceRecord.endpointKey(instance.service(), instance.id());
-        return new ArrayList<>(List.of(
-                new Put(
-                        InstanceRecord.instanceKey(instance.service(), instance.id()),
-                        InstanceRecord.encode(instance).encode(),
-                        0),
-                instance.isEndpoint() && instance.port() != 0
-                        ? new Put(
-                                endpoint,
-                                InstanceRecord.encodeEndpoint(instance).encode(),
-                                0)
-                        : new Delete(endpoint)));
-    }
-
-    /**
-     * Deletes a definition and its instance, and completes when lookups at this agent show that.
-     *
-     * @param user for the history; empty without authentication
-     */
-    public Future<Void> deregister(String service, String id, String user, StoreWriter writer) {
-        return loop.call(() -> deregister(service, id, user, writer, ATTEMPTS));
-    }
-
-    private Future<Void> deregister(String service, String id, String user, StoreWriter writer, int attempts) {
-        return read(service, id, attempts).compose(stored -> {
-            if (stored.definition() == null) {
-                requireExternal(stored.instance());
-                if (stored.instance() == null) {
-                    throw new RequestFailedException(
-                            Kind.UNKNOWN,
-                            "there is no external instance " + service + "/" + id
-                                    + ": 'rollcall instances' lists the ids");
-                }
-            }
-            List<Op> writes = drain(stored.instance(), user);
-            writes.add(new Delete(ExternalService.key(service, id)));
-            return writeOrDelete(stored, writes, writer)
-                    .compose(result -> result.succeeded()
-                            ? removeRecord(service, id, writer, ATTEMPTS)
-                            : deregister(service, id, user, writer, attempts - 1));
-        });
-    }
-
-    /** An instance that vanishes while it has traffic counts as lost, in the history and for the protection of its service. */
-    private static List<Op> drain(@Nullable Instance instance, String user) {
-        if (instance == null || !instance.details().external()) {
-            return new ArrayList<>();
-        }
-        InstanceDetails details = instance.details();
-        return writesOf(instance.withStatus(Status.DRAINING)
-                .withDetails(details.withReason("deregistration requested")
-                        .withUsers(InstanceUsers.of(details.users().registration(), user))
-                        .withOverride(InstanceOverride.NONE)));
-    }
-
-    /** Returns the external instances that this agent's table holds. */
-    Stream<Instance> listed() {
-        return table.snapshot().services().stream()
-                .flatMap(view -> view.instances().stream())
-                .filter(instance -> instance.details().external());
-    }
-
-    /**
-     * Handles an instance that the checker does not hold: deletes it if it has no definition, and otherwise marks it as unchecked.
-     *
-     * @param seenRevision a definition after it is left alone, because the checker has yet to receive it
-     */
-    Future<Void> abandon(String service, String id, long seenRevision, StoreWriter writer) {
-        return loop.call(() -> read(service, id, 1).compose(stored -> {
-            if (stored.definition() == null) {
-                return removeRecord(service, id, writer, ATTEMPTS);
-            }
-            Instance instance = stored.instance();
-            if (stored.definition().modRevision() > seenRevision
-                    || instance == null
-                    || !instance.details().external()
-                    || instance.equals(unchecked(instance))) {
-                return Future.succeededFuture();
-            }
-            return write(stored, writesOf(unchecked(instance)), writer)
-                    .compose(result -> result.succeeded()
-                            ? Future.succeededFuture()
-                            : Future.failedFuture("the instance has changed"));
-        }));
-    }
-
-    /** Probes that have passed become warnings. The traffic stays, because nothing shows that the instance is dead. */
-    private static Instance unchecked(Instance instance) {
-        InstanceDetails details = instance.details();
-        List<CheckSummary> checks = details.checks().stream()
-                .map(check -> check.status() == Status.PASSING
-                                && !check.type()
-                                        .equals(ExternalService.FIXED_STATUS
-                                                .type()
-                                                .text())
-                        ? new CheckSummary(check.id(), check.name(), check.type(), Status.WARNING, "")
-                        : check)
-                .toList();
-        boolean doubted = instance.status() == Status.PASSING && !checks.equals(details.checks());
-        return instance.withStatus(doubted ? Status.WARNING : instance.status())
-                .withDetails(details.withReason(UNCHECKED).withChecks(checks));
-    }
-
-    private Future<Void> removeRecord(String service, String id, StoreWriter writer, int attempts) {
-        return read(service, id, attempts).compose(stored -> {
-            Instance instance = stored.instance();
-            if (stored.definition() != null
-                    || instance == null
-                    || !instance.details().external()) {
-                return Future.succeededFuture();
-            }
-            boolean drained = instance.status() == Status.DRAINING;
-            List<Op> writes =
-                    drained ? List.of(new Delete(InstanceRecord.instanceKey(service, id))) : drain(instance, "");
-            return writeOrDelete(stored, writes, writer)
-                    .compose(result -> drained && result.succeeded()
-                            ? shown(service, result.revision())
-                            : removeRecord(service, id, writer, attempts - 1));
-        });
-    }
-
-    private Future<Stored> read(String service, String id, int attempts) {
-        if (attempts == 0) {
-            return Future.failedFuture(
-                    new RequestFailedException(Kind.UNAVAILABLE, service + "/" + id + " keeps changing: try again"));
-        }
-        String definition = ExternalService.key(service, id);
-        String record = InstanceRecord.instanceKey(service, id);
-        return loop.withTimeout(
-                        CALL_TIMEOUT_MS, store.txn(List.of(), List.of(new Get(definition), new Get(record)), List.of()))
-                .map(read -> new Stored(
-                        service,
-                        id,
-                        InstanceKeys.find(read.found(), definition),
-                        InstanceKeys.find(read.found(), record)));
-    }
-
-    private Future<KeyValue.TxnResult> write(Stored stored, List<Op> writes, StoreWriter writer) {
-        return loop.withTimeout(CALL_TIMEOUT_MS, writer.write(stored.unchanged(), writes));
-    }
-
-    /** A full store accepts only deletions, so an instance leaves it without its last status. */
-    private Future<KeyValue.TxnResult> writeOrDelete(Stored stored, List<Op> writes, StoreWriter writer) {
-        return write(stored, writes, writer)
-                .recover(cause -> cause instanceof KeyValueException refused && refused.isFull()
-                        ? write(
-                                stored,
-                                writes.stream()
-                                        .map(op -> op instanceof Put put ? new Delete(put.key()) : op)
-                                        .toList(),
-                                writer)
-                        : Future.failedFuture(cause));
-    }
-
-    private Future<Void> shown(String service, long revision) {
-        return table.awaitRevision(service, revision, TABLE_TIMEOUT_MS).otherwiseEmpty();
+        return change(entry.service(), entry.id(), change, writer);
     }
 }

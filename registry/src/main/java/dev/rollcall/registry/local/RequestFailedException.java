@@ -14,7 +14,7 @@ public final class RequestFailedException extends RuntimeException {
         UNAVAILABLE
     }
 
-    RequestFailedException(Kind kind, String message) {
+    public RequestFailedException(Kind kind, String message) {
         super(message, null, false, false);
         this.kind = kind;
     }

@@ -2,12 +2,12 @@ package dev.rollcall.registry.history;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.rollcall.registry.election.RecorderElection.Delay;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.Records;
 import dev.rollcall.registry.fixture.VertxHosts;
 import dev.rollcall.registry.history.HistoryReader.Query;
-import dev.rollcall.registry.history.RecorderElection.Delay;
 import dev.rollcall.registry.history.RecordingSession.Limits;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;

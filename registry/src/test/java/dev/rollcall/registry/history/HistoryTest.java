@@ -4,12 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.net.Backoff;
+import dev.rollcall.registry.election.RecorderElection;
+import dev.rollcall.registry.election.RecorderElection.Delay;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.Records;
 import dev.rollcall.registry.history.HistoryReader.Query;
 import dev.rollcall.registry.history.HistoryReader.Result;
-import dev.rollcall.registry.history.RecorderElection.Delay;
 import dev.rollcall.registry.history.RecordingSession.Limits;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;

@@ -6,6 +6,8 @@ import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.check.Probe;
 import dev.rollcall.registry.check.Probes;
+import dev.rollcall.registry.external.ExternalChecker;
+import dev.rollcall.registry.external.ExternalServices;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.ManualScheduler;
@@ -32,7 +34,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Agents on one store, each with a manual clock of its own, so that it can be paused or killed. Probes are simulated. */
-final class ManualCluster implements AutoCloseable {
+public final class ManualCluster implements AutoCloseable {
     private static final Duration STEP = Duration.ofMillis(100);
 
     private final Vertx vertx = Vertx.vertx();
@@ -43,31 +45,31 @@ final class ManualCluster implements AutoCloseable {
     private long nowMs = current.currentTimeMillis();
     private int runs;
 
-    final InMemoryKeyValue store = new InMemoryKeyValue(vertx, () -> current::run);
-    final StoreWriter writer = (conditions, operations) -> store.txn(conditions, operations, List.of());
+    public final InMemoryKeyValue store = new InMemoryKeyValue(vertx, () -> current::run);
+    public final StoreWriter writer = (conditions, operations) -> store.txn(conditions, operations, List.of());
 
     /** What each probe finds. */
-    CheckResult probeResult = new CheckResult(Outcome.PASS, "connected");
+    public CheckResult probeResult = new CheckResult(Outcome.PASS, "connected");
 
     /** Of the agents that start from now on. */
     Duration drainDelay = Duration.ZERO;
 
-    ManualCluster(Path directory) {
+    public ManualCluster(Path directory) {
         this.directory = directory;
     }
 
     /** One run of an agent. */
-    final class Agent {
-        final ManualScheduler clock = new ManualScheduler(nowMs);
-        final EventLoopExecutor loop = new EventLoopExecutor(vertx, clock);
-        final Path files = directory.resolve("run" + runs++);
-        final EndpointTable table;
-        final LocalServices services;
-        final InstanceRequests requests;
-        final ExternalServices external;
-        final ExternalChecker checker;
-        final Presence presence;
-        int probes;
+    public final class Agent {
+        public final ManualScheduler clock = new ManualScheduler(nowMs);
+        public final EventLoopExecutor loop = new EventLoopExecutor(vertx, clock);
+        public final Path files = directory.resolve("run" + runs++);
+        public final EndpointTable table;
+        public final LocalServices services;
+        public final InstanceRequests requests;
+        public final ExternalServices external;
+        public final ExternalChecker checker;
+        public final Presence presence;
+        public int probes;
 
         private Agent(String name, List<ServiceDefinition> configured, @Nullable Agent earlier) throws IOException {
             Files.createDirectories(files);
@@ -105,7 +107,7 @@ final class ManualCluster implements AutoCloseable {
         }
 
         /** Starts an operation, and lets the time pass until it has ended. */
-        <T> Future<T> call(Function<Agent, Future<T>> operation) {
+        public <T> Future<T> call(Function<Agent, Future<T>> operation) {
             current = clock;
             Future<T> result = operation.apply(this);
             for (int steps = 0; !result.isComplete(); steps++) {
@@ -115,21 +117,21 @@ final class ManualCluster implements AutoCloseable {
             return result;
         }
 
-        <T> T get(Function<Agent, Future<T>> operation) {
+        public <T> T get(Function<Agent, Future<T>> operation) {
             return Await.value(call(operation));
         }
 
         /** Its timers run late if it is resumed; if not, this is a kill. */
-        void pause() {
+        public void pause() {
             running.remove(this);
         }
 
-        void resume() {
+        public void resume() {
             running.add(this);
         }
     }
 
-    Agent start(String name, ServiceDefinition... configured) throws IOException {
+    public Agent start(String name, ServiceDefinition... configured) throws IOException {
         return started(new Agent(name, List.of(configured), null));
     }
 
@@ -146,11 +148,11 @@ final class ManualCluster implements AutoCloseable {
         return agent;
     }
 
-    Instant now() {
+    public Instant now() {
         return Instant.ofEpochMilli(nowMs);
     }
 
-    void advance(Duration time) {
+    public void advance(Duration time) {
         for (long endMs = nowMs + time.toMillis(); nowMs < endMs; ) {
             nowMs += STEP.toMillis();
             for (Agent agent : running) {
@@ -160,13 +162,13 @@ final class ManualCluster implements AutoCloseable {
         }
     }
 
-    Instance stored(String service, String id) {
+    public Instance stored(String service, String id) {
         String key = InstanceRecord.instanceKey(service, id);
         return InstanceRecord.decode(key, Objects.requireNonNull(store.get(key), key));
     }
 
     /** Returns the changed keys of each revision after one. */
-    List<String> changesAfter(long revision) {
+    public List<String> changesAfter(long revision) {
         return store.commits().stream()
                 .filter(commit -> commit.revision() > revision)
                 .map(commit -> String.join(" ", commit.summary()))

@@ -247,6 +247,16 @@ public record ServiceDefinition(
         }
     }
 
+    /**
+     * Returns the id for a definition without one, if its default id belongs to another address or port. Default ids are cut to the
+     * length of a label and lose punctuation, but they are stored, so the first instance keeps its own.
+     *
+     * @param defaultAddress address to use if the definition has none
+     */
+    public String distinctId(String defaultAddress) {
+        return Labels.of(name + "-" + (address != null ? address : defaultAddress) + ":" + port);
+    }
+
     private static String defaultId(String name, String address, int port) {
         String host = address.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]", "-");
         String id = name + "-" + host + "-" + port;

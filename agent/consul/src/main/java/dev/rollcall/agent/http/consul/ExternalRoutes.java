@@ -8,9 +8,9 @@ import dev.rollcall.registry.agents.AgentRecord;
 import dev.rollcall.registry.agents.ExternalNode;
 import dev.rollcall.registry.agents.NodeList;
 import dev.rollcall.registry.agents.Nodes;
-import dev.rollcall.registry.local.ExternalNodes;
+import dev.rollcall.registry.external.ExternalNodes;
+import dev.rollcall.registry.external.ExternalServices;
 import dev.rollcall.registry.local.ExternalService;
-import dev.rollcall.registry.local.ExternalServices;
 import dev.rollcall.registry.local.RequestFailedException;
 import dev.rollcall.registry.local.StoreWriter;
 import dev.rollcall.registry.model.CheckDefinition;
@@ -89,7 +89,7 @@ final class ExternalRoutes {
                             name, stored -> Optional.of(body.after(stored)), withoutEffect(permit.nodeWriter())));
         }
         return permit.require(List.of(service.name()))
-                .compose(owner -> nodes.read(name))
+                .compose(owner -> nodes.find(name))
                 .compose(stored -> known(permit, body, service.name(), stored))
                 .compose(known -> external.register(
                         service.name(),
@@ -120,7 +120,7 @@ final class ExternalRoutes {
         String name = body.node().name();
         // Such a request may name an agent, which needs no record.
         boolean onlyService = body.keepNode() && body.nodeChecks().isEmpty();
-        return nodes.read(name)
+        return nodes.find(name)
                 .compose(before -> known(permit, body, service.name(), before).compose(known -> {
                     ExternalNode node = body.after(known);
                     return define(
@@ -133,7 +133,7 @@ final class ExternalRoutes {
                                     : (onlyService
                                                     ? Future.succeededFuture(false)
                                                     : writeNode(permit, body).recover(ExternalRoutes::unlessRefused))
-                                            .compose(written -> nodes.read(name))
+                                            .compose(written -> nodes.find(name))
                                             .compose(after -> after.revision() == before.revision()
                                                     ? Future.succeededFuture()
                                                     : nodes.copyToServices(name, permit::writer)));
@@ -146,11 +146,11 @@ final class ExternalRoutes {
         if (stored.node().isPresent() || !body.keepNode()) {
             return Future.succeededFuture(stored.node());
         }
-        return external.list(one -> one.node().equals(body.node().name()))
+        return external.matching(one -> one.node().equals(body.node().name()))
                 .compose(found -> permit.select(found, ExternalServices.Entry::service))
                 .compose(own -> own.stream()
                         .max(Comparator.comparing(entry -> entry.service().equals(service)))
-                        .map(external::find)
+                        .map(entry -> external.find(entry.service(), entry.id()))
                         .orElse(Future.succeededFuture(Optional.empty())))
                 .map(any -> any.map(one -> new ExternalNode(one.node(), one.nodeAddress(), one.nodeState())));
     }
@@ -191,7 +191,8 @@ final class ExternalRoutes {
     private Future<Instance> changeChecks(
             Permit permit, ExternalServices.Entry entry, Function<ExternalService, List<CheckDefinition>> checks) {
         return external.change(
-                entry,
+                entry.service(),
+                entry.id(),
                 earlier -> new ExternalService(
                         earlier.definition().withChecks(checks.apply(earlier)),
                         earlier.node(),
@@ -205,7 +206,7 @@ final class ExternalRoutes {
     private Future<Void> define(
             Permit permit, String service, String id, Function<@Nullable ExternalService, ExternalService> define) {
         return permit.require(List.of(service))
-                .compose(owner -> external.withId(id))
+                .compose(owner -> external.havingId(id))
                 .compose(found -> permit.select(found, ExternalServices.Entry::service))
                 .compose(found -> {
                     List<String> replaced = found.stream()
@@ -272,7 +273,7 @@ final class ExternalRoutes {
                                 .withChecks(node.state().checks().stream()
                                         .filter(check -> !check.id().equals(checkId))
                                         .toList())));
-        return nodes.read(name)
+        return nodes.find(name)
                 .compose(stored -> change.apply(stored.node()).equals(stored.node())
                         ? Future.succeededFuture(false)
                         : required ? permit.requireAll().map(true) : permit.ownsAll())
@@ -308,7 +309,7 @@ final class ExternalRoutes {
 
     /** Returns the matching definitions of the caller, because any user can claim a node or an id. Fails if only others match. */
     private Future<List<ExternalServices.Entry>> owned(RoutingContext context, Predicate<ExternalService> wanted) {
-        return external.list(wanted)
+        return external.matching(wanted)
                 .compose(found -> Permit.of(context).requireAny(found, ExternalServices.Entry::service));
     }
 

@@ -12,8 +12,8 @@ import dev.rollcall.agent.http.RequestFailures;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.net.heap.HeapShares;
+import dev.rollcall.registry.external.ExternalServices;
 import dev.rollcall.registry.local.ExternalService;
-import dev.rollcall.registry.local.ExternalServices;
 import dev.rollcall.registry.local.InstanceRequests;
 import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.local.OverrideChange;
@@ -236,7 +236,7 @@ public final class InstanceRoutes {
 
     private void list(RoutingContext context) {
         String service = context.request().getParam("service");
-        external.list(one -> service == null || one.service().equals(service))
+        external.matching(one -> service == null || one.service().equals(service))
                 .compose(all -> ReadScope.of(context).filter(all, ExternalServices.Entry::service))
                 .map(readable -> readable.stream()
                         .map(one -> JsonObject.of(

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.history;
+package dev.rollcall.registry.election;
 
 import dev.rollcall.net.Backoff;
 import dev.rollcall.net.store.KeyMirror;
@@ -26,11 +26,11 @@ import org.slf4j.LoggerFactory;
  * Elects one agent that records the history: the one that holds a key under its lease. The others watch the key. When it
  * is deleted, each waits for a random time, so that of thousands of agents only a few try to write it.
  *
- * <p>An agent can be replaced without noticing it at once. So writes need the condition of {@link Recorder#start}.
+ * <p>An agent can be replaced without noticing it at once. So writes need the condition of {@link #addDuty}.
  * Confined to its loop.
  */
-final class RecorderElection {
-    static final String KEY = History.RECORDER_KEY;
+public final class RecorderElection {
+    public static final String KEY = "rollcall/history-recorder";
 
     private static final Logger LOG = LoggerFactory.getLogger(RecorderElection.class);
     private static final long CALL_TIMEOUT_MS = 5_000;
@@ -53,7 +53,6 @@ final class RecorderElection {
     private final RenewedLease lease;
     private final Backoff backoff;
     private final KeyMirror<Change> mirror;
-    private final Recorder recorder;
     private BooleanSupplier member = () -> false;
     private Supplier<Future<Boolean>> membersAreAgents = () -> Future.succeededFuture(false);
     private long candidacyTimer = -1;
@@ -68,20 +67,19 @@ final class RecorderElection {
     private boolean closed;
 
     /** Bounds of the random time before this agent tries to become the recorder. */
-    record Delay(long minMs, long maxMs) {
+    public record Delay(long minMs, long maxMs) {
         /** @param spreadMs 0 at a member. Without it, a slow store gets three writes from each agent before they learn who has won */
         long next(RandomGenerator random, long spreadMs) {
             return random.nextLong(minMs + spreadMs, maxMs + 2 * spreadMs + 1);
         }
     }
 
-    RecorderElection(EventLoopExecutor loop, KeyValue store, String agent, Delay delay, Recorder recorder) {
+    public RecorderElection(EventLoopExecutor loop, KeyValue store, String agent, Delay delay) {
         this.loop = loop;
         this.backoff = new Backoff(50, 5_000, loop.random());
         this.store = store;
         this.agent = agent;
         this.delay = delay;
-        this.recorder = recorder;
         this.lease = new RenewedLease(loop, store, this::restart);
         this.mirror = KeyMirror.ofKeys(
                 loop,
@@ -94,26 +92,26 @@ final class RecorderElection {
     private record Duty(Consumer<Compare> start, Runnable stop) {}
 
     /** @param start gets a condition that is true while this agent is elected; may run again without {@code stop} */
-    void addDuty(Consumer<Compare> start, Runnable stop) {
+    public void addDuty(Consumer<Compare> start, Runnable stop) {
         duties.add(new Duty(start, stop));
     }
 
-    void preferMembers(BooleanSupplier isMember, Supplier<Future<Boolean>> areAgents) {
+    public void preferMembers(BooleanSupplier isMember, Supplier<Future<Boolean>> areAgents) {
         member = isMember;
         membersAreAgents = areAgents;
     }
 
-    boolean isElected() {
+    public boolean isElected() {
         return elected;
     }
 
     /** Reads the key, then watches it. */
-    void start() {
+    public void start() {
         mirror.start();
     }
 
     /** Gives up the key, then takes part in the next election. */
-    void restart() {
+    public void restart() {
         if (!closed) {
             resign();
             start();
@@ -121,7 +119,7 @@ final class RecorderElection {
     }
 
     /** Gives up the key, so that another agent can take over at once. */
-    Future<Void> close() {
+    public Future<Void> close() {
         closed = true;
         mirror.close();
         loop.cancel(candidacyTimer);
@@ -133,7 +131,6 @@ final class RecorderElection {
         if (elected || standingIn) {
             elected = false;
             standingIn = false;
-            recorder.stop();
             duties.forEach(duty -> duty.stop().run());
         }
         return lease.revoke();
@@ -235,7 +232,6 @@ final class RecorderElection {
                     termTimer = loop.after(termMs, this::reviewTerm);
                     LOG.debug("history: this agent records the changes of instances");
                     Compare held = new Compare(KEY, result.result().revision());
-                    recorder.start(held);
                     duties.forEach(duty -> duty.start().accept(held));
                 });
     }

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.external;
 
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
@@ -13,7 +13,11 @@ import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.history.History;
+import dev.rollcall.registry.local.ExternalService;
+import dev.rollcall.registry.local.ManualCluster;
 import dev.rollcall.registry.local.ManualCluster.Agent;
+import dev.rollcall.registry.local.OverrideChange;
+import dev.rollcall.registry.local.RequestFailedException;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
@@ -302,7 +306,7 @@ class ExternalServicesTest {
         }
         assertEquals(
                 3,
-                agent.get(any -> any.external.list(one -> true)).stream()
+                agent.get(any -> any.external.matching(one -> true)).stream()
                         .filter(one -> one.service().equals("db"))
                         .count());
     }

@@ -1,0 +1,116 @@
+package dev.rollcall.registry.external;
+
+import dev.rollcall.registry.agents.ExternalNode;
+import dev.rollcall.registry.local.ExternalService;
+import dev.rollcall.registry.local.RequestFailedException;
+import dev.rollcall.registry.local.RequestFailedException.Kind;
+import dev.rollcall.registry.local.StoreWriter;
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.port.CompareAndRetry;
+import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValue.Compare;
+import dev.rollcall.registry.port.KeyValue.Delete;
+import dev.rollcall.registry.port.KeyValue.Get;
+import dev.rollcall.registry.port.KeyValue.Op;
+import dev.rollcall.registry.port.KeyValue.Put;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+
+/** Changes the records of hosts without an agent, and their copies in the services on them. Thread-safe. */
+public class ExternalNodes {
+    private static final long CALL_TIMEOUT_MS = 5_000;
+    private static final CompareAndRetry RETRY = ExternalServices.retry("the node");
+
+    private final EventLoopExecutor loop;
+    private final KeyValue store;
+    private final ExternalServices services;
+
+    /** @param revision of the last change; 0 if the key does not exist */
+    public record Stored(Optional<ExternalNode> node, long revision) {}
+
+    /** @param store reads the records */
+    public ExternalNodes(EventLoopExecutor loop, KeyValue store, ExternalServices services) {
+        this.loop = loop;
+        this.store = store;
+        this.services = services;
+    }
+
+    public Future<Stored> find(String name) {
+        return loop.call(() -> loop.withTimeout(
+                        CALL_TIMEOUT_MS, store.txn(List.of(), List.of(new Get(ExternalNode.key(name))), List.of()))
+                .map(read -> read.found().stream()
+                        .map(pair -> new Stored(Optional.ofNullable(ExternalNode.decode(pair)), pair.modRevision()))
+                        .findFirst()
+                        .orElse(new Stored(Optional.empty(), 0))));
+    }
+
+    /**
+     * Creates, changes or deletes a node.
+     *
+     * @param change gets the current node, and returns none to delete it; may run more than once
+     * @return the revision of the write; 0 if there was none
+     */
+    public Future<Long> change(String name, UnaryOperator<Optional<ExternalNode>> change, StoreWriter writer) {
+        return loop.call(() -> RETRY.run(() -> find(name).compose(stored -> {
+            Optional<ExternalNode> changed = change.apply(stored.node());
+            if (changed.equals(stored.node())) {
+                return Future.succeededFuture(0L);
+            }
+            String key = ExternalNode.key(name);
+            Op write = changed.<Op>map(node -> new Put(key, node.encode(), 0)).orElse(new Delete(key));
+            return (stored.revision() == 0 ? requireRoom() : Future.<Void>succeededFuture())
+                    .compose(room -> loop.withTimeout(
+                            CALL_TIMEOUT_MS,
+                            writer.write(List.of(new Compare(key, stored.revision())), List.of(write))))
+                    .compose(result -> CompareAndRetry.ifWritten(result.succeeded(), result.revision()));
+        })));
+    }
+
+    private Future<Void> requireRoom() {
+        KeyValue.Range all =
+                new KeyValue.Range(ExternalNode.PREFIX, ExternalNode.PREFIX + Character.MAX_VALUE, 1, true, 0, false);
+        return loop.withTimeout(CALL_TIMEOUT_MS, store.sample(all, 0))
+                .compose(sample -> sample.keys() < ExternalNode.MAX
+                        ? Future.succeededFuture()
+                        : Future.failedFuture(new RequestFailedException(
+                                Kind.CONFLICT,
+                                "there are " + ExternalNode.MAX + " external nodes already: deregister some")));
+    }
+
+    /**
+     * Copies a node into its services. These are separate transactions, so it repeats until the node has not changed meanwhile.
+     *
+     * @param writers returns the writer for a service
+     */
+    public Future<Void> copyToServices(String name, Function<String, StoreWriter> writers) {
+        return RETRY.run(() -> find(name)
+                .compose(before -> before.node()
+                        .map(node -> copy(node, writers))
+                        .orElseGet(Future::succeededFuture)
+                        .compose(copied -> find(name))
+                        .compose(after ->
+                                after.equals(before) ? Future.succeededFuture() : CompareAndRetry.conflict())));
+    }
+
+    /** Any user can put a service on the node. One that cannot be changed must not hold back the others. */
+    private Future<Void> copy(ExternalNode node, Function<String, StoreWriter> writers) {
+        UnaryOperator<ExternalService> moved = one -> one.on(node.address(), node.state());
+        return services.matching(one -> one.node().equalsIgnoreCase(node.name()) && !one.equals(moved.apply(one)))
+                .compose(outdated -> {
+                    List<Future<?>> changes = new ArrayList<>();
+                    Future<?> last = Future.succeededFuture();
+                    for (ExternalServices.Entry entry : outdated) {
+                        last = last.transform(previous -> previous.cause() instanceof TimeoutException
+                                ? Future.failedFuture(previous.cause())
+                                : services.change(entry.service(), entry.id(), moved, writers.apply(entry.service())));
+                        changes.add(last);
+                    }
+                    return Future.join(changes).mapEmpty();
+                });
+    }
+}

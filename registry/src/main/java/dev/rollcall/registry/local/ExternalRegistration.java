@@ -1,0 +1,80 @@
+package dev.rollcall.registry.local;
+
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValue.Compare;
+import io.vertx.core.Future;
+import java.util.List;
+import org.apiguardian.api.API;
+
+/** Checks one external service and writes its record, without a lease. Confined to the loop of the agent's own services. */
+@API(status = API.Status.INTERNAL)
+public final class ExternalRegistration {
+    private final HostAddresses addresses = new HostAddresses();
+    private final String node;
+    private final Registration registration;
+    private List<Compare> conditions = List.of();
+
+    /** @param local provides the probes and the user of this agent */
+    public ExternalRegistration(LocalServices local, ExternalService service, Runnable criticalTooLong) {
+        Registration.Shared agent = local.shared();
+        this.node = service.node();
+        this.registration = new Registration(
+                new Registration.Shared(
+                        agent.loop(),
+                        agent.store(),
+                        null,
+                        () -> conditions,
+                        agent.watchStarts(),
+                        agent.retries(),
+                        agent.probes(),
+                        new AgentIdentity(node, 0),
+                        addresses,
+                        agent.user(),
+                        new Owner(criticalTooLong, agent.owner().drainDelayMs())),
+                service.definition(),
+                false);
+    }
+
+    private record Owner(Runnable deregister, long drainDelayMs) implements Registration.Owner {
+        @Override
+        public void criticalTooLong(Registration registration) {
+            deregister.run();
+        }
+
+        /** The record has all of the state. */
+        @Override
+        public Future<Void> save(Registration registration) {
+            return Future.succeededFuture();
+        }
+    }
+
+    public static EventLoopExecutor loopOf(LocalServices local) {
+        return local.shared().loop();
+    }
+
+    public static KeyValue storeOf(LocalServices local) {
+        return local.shared().store();
+    }
+
+    public String node() {
+        return node;
+    }
+
+    /** Starts or changes the checks. Each later write has these conditions. */
+    public void define(ExternalService service, List<Compare> newConditions) {
+        conditions = newConditions;
+        addresses.setHost(service.nodeAddress());
+        registration.defineExternal(service);
+    }
+
+    /** Stops the checks, and leaves the record. */
+    public void stop() {
+        var unused = registration.stop();
+    }
+
+    public void deregister() {
+        var unused = registration.deregister();
+    }
+}
