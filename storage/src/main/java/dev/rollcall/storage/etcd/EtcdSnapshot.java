@@ -1,5 +1,6 @@
 package dev.rollcall.storage.etcd;
 
+import dev.rollcall.net.text.Sha256;
 import dev.rollcall.storage.row.AuthRow;
 import dev.rollcall.storage.row.KvRow;
 import dev.rollcall.storage.row.LeaseRow;
@@ -10,7 +11,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -89,12 +89,7 @@ public final class EtcdSnapshot {
     }
 
     private static void checkHash(BoltFile file, Progress progress) throws IOException {
-        MessageDigest sha;
-        try {
-            sha = MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
-        }
+        MessageDigest sha = Sha256.create();
         long end = file.fileBytes() - HASH_BYTES;
         for (long at = 0; at < end; at += BUFFER_BYTES) {
             progress.report("checking the hash", at, end);

@@ -1,6 +1,7 @@
 package dev.rollcall.storage.sqlite;
 
 import dev.rollcall.net.file.PrivateFiles;
+import dev.rollcall.net.text.Sha256;
 import dev.rollcall.storage.etcd.EtcdSnapshot;
 import dev.rollcall.storage.etcd.Progress;
 import dev.rollcall.storage.member.MemberRow;
@@ -17,7 +18,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.List;
@@ -109,13 +109,11 @@ public final class SavedSnapshot {
 
     private void checkHash() throws IOException {
         try (InputStream in = Files.newInputStream(path)) {
-            MessageDigest sha = MessageDigest.getInstance("SHA-256");
+            MessageDigest sha = Sha256.create();
             copyState("checking the hash", in, new DigestOutputStream(OutputStream.nullOutputStream(), sha));
             if (!Arrays.equals(sha.digest(), in.readNBytes(HASH_BYTES))) {
                 throw damaged(path, "it does not match the hash at its end");
             }
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
         }
     }
 

@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.net.file.AtomicFile;
+import dev.rollcall.net.text.Sha256;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.SnapshotRequest;
 import dev.rollcall.storage.api.SnapshotResponse;
@@ -17,7 +18,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -65,7 +65,7 @@ final class SnapshotSaveCommand extends RemoteCommand {
     /** Compares the file with the SHA-256 of its content that the server sends last. */
     private static void verify(Path path) throws IOException {
         try (InputStream in = new BufferedInputStream(Files.newInputStream(path))) {
-            MessageDigest sha = MessageDigest.getInstance("SHA-256");
+            MessageDigest sha = Sha256.create();
             long left = Files.size(path) - HASH_BYTES;
             byte[] buffer = new byte[1 << 16];
             while (left > 0) {
@@ -76,8 +76,6 @@ final class SnapshotSaveCommand extends RemoteCommand {
             if (!MessageDigest.isEqual(sha.digest(), in.readAllBytes())) {
                 throw new CommandException("the snapshot was damaged in transfer: save it again");
             }
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
         }
     }
 

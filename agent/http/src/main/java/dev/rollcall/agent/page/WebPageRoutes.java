@@ -4,6 +4,7 @@ import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.http.AllowedMethods;
 import dev.rollcall.agent.http.Bodies;
 import dev.rollcall.agent.http.Problem;
+import dev.rollcall.net.text.Sha256;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
@@ -13,8 +14,6 @@ import io.vertx.ext.web.RoutingContext;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Map;
@@ -122,11 +121,8 @@ public final class WebPageRoutes {
     }
 
     private static String tag(Buffer content) {
-        try {
-            byte[] hash = MessageDigest.getInstance("SHA-256").digest(content.getBytes());
-            return '"' + HexFormat.of().formatHex(Arrays.copyOf(hash, 16)) + '"';
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException("every JDK has SHA-256", impossible);
-        }
+
+        byte[] hash = Sha256.create().digest(content.getBytes());
+        return '"' + HexFormat.of().formatHex(Arrays.copyOf(hash, 16)) + '"';
     }
 }

@@ -3,6 +3,7 @@ package dev.rollcall.agent.backup;
 import dev.rollcall.agent.member.api.StateSnapshots;
 import dev.rollcall.net.file.AtomicFile;
 import dev.rollcall.net.file.PrivateFiles;
+import dev.rollcall.net.text.Sha256;
 import dev.rollcall.storage.sqlite.SavedSnapshot;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
@@ -11,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -119,17 +119,14 @@ final class BackupDirectory {
     }
 
     private static void copy(StateSnapshots.Snapshot snapshot, AtomicFile out) throws IOException {
-        try {
-            MessageDigest sha = MessageDigest.getInstance("SHA-256");
-            for (long at = 0; at < snapshot.sizeBytes(); at += PIECE_BYTES) {
-                byte[] piece = snapshot.read(at, (int) Math.min(PIECE_BYTES, snapshot.sizeBytes() - at));
-                sha.update(piece);
-                out.write(piece);
-            }
-            out.write(sha.digest());
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
+
+        MessageDigest sha = Sha256.create();
+        for (long at = 0; at < snapshot.sizeBytes(); at += PIECE_BYTES) {
+            byte[] piece = snapshot.read(at, (int) Math.min(PIECE_BYTES, snapshot.sizeBytes() - at));
+            sha.update(piece);
+            out.write(piece);
         }
+        out.write(sha.digest());
     }
 
     /** Checks header, size and hash. The member has checked every row of the snapshot from which the hash was made. */

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
 import dev.rollcall.agent.etcd.common.MemberComponents;
+import dev.rollcall.net.text.Sha256;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.auth.AuthListener;
@@ -11,8 +12,6 @@ import dev.rollcall.storage.auth.Principal;
 import dev.rollcall.storage.auth.TokenGrant;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Iterator;
@@ -86,12 +85,8 @@ final class SimpleTokens implements Tokens, AuthListener {
     }
 
     static ByteString hash(String secret) {
-        try {
-            return ByteString.copyFrom(
-                    MessageDigest.getInstance("SHA-256").digest(secret.getBytes(StandardCharsets.UTF_8)));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
-        }
+
+        return ByteString.copyFrom(Sha256.create().digest(secret.getBytes(StandardCharsets.UTF_8)));
     }
 
     @Override

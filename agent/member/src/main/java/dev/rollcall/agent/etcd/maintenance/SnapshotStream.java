@@ -7,10 +7,10 @@ import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.etcd.common.ServedStream;
 import dev.rollcall.agent.member.api.StateSnapshots;
+import dev.rollcall.net.text.Sha256;
 import dev.rollcall.storage.api.SnapshotResponse;
 import io.vertx.core.Vertx;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,7 +27,7 @@ final class SnapshotStream extends ServedStream {
 
     private final Vertx vertx;
     private final StateSnapshots copies;
-    private final MessageDigest sha = sha256();
+    private final MessageDigest sha = Sha256.create();
     private StateSnapshots.@Nullable Snapshot snapshot;
     private long sent;
     private boolean requested;
@@ -132,14 +132,6 @@ final class SnapshotStream extends ServedStream {
         snapshot = null;
         if (open != null && !reading) {
             close(open);
-        }
-    }
-
-    private static MessageDigest sha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("SHA-256 is missing in this Java runtime", e);
         }
     }
 }
