@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs the loads of {@code rollcall bench compare} in minimal sizes. Every row must have figures for both servers. The other
  * rows are in {@link BenchEventsIT} and {@link BenchFootprintIT}, so that they rotate separately.
  */
-@LongTest(seconds = 90)
+@LongTest(seconds = 90, benchmark = true)
 class BenchCompareIT {
     @Test
     void printsEveryLoad(@TempDir Path directory) throws IOException, InterruptedException {

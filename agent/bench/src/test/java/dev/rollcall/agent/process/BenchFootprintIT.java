@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the rows of {@code rollcall bench compare} that measure starts and memory. */
-@LongTest(seconds = 100)
+@LongTest(seconds = 100, benchmark = true)
 class BenchFootprintIT {
     @Test
     void printsEveryRow(@TempDir Path directory) throws Exception {

@@ -9,12 +9,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** An agent in its own operating system process, which can be started, stopped and killed repeatedly. */
 public final class AgentProcess implements AutoCloseable {
-    private static final String JAVA =
-            Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    static final List<String> JAVA = List.of(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1");
 
     private final String name;
     private final Path log;
@@ -105,8 +108,9 @@ public final class AgentProcess implements AutoCloseable {
 
     public void start() {
         List<String> command = new ArrayList<>(wrapper);
+        command.addAll(java(Path.of(jar)));
         // Three processors give an agent two event loops on every machine.
-        command.addAll(List.of(JAVA, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:ActiveProcessorCount=3"));
+        command.add("-XX:ActiveProcessorCount=3");
         command.addAll(jvm);
         command.addAll(List.of("-jar", jar, "agent"));
         command.addAll(arguments);
@@ -208,8 +212,7 @@ public final class AgentProcess implements AutoCloseable {
 
     /** Runs a command of any build. */
     public static Result command(Path jar, String... words) throws IOException, InterruptedException {
-        List<String> line =
-                new ArrayList<>(List.of(JAVA, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-jar", jar.toString()));
+        List<String> line = new ArrayList<>(rollcall(jar));
         line.addAll(List.of(words));
         Process command = new ProcessBuilder(line).redirectErrorStream(true).start();
         String output = new String(command.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
@@ -223,6 +226,17 @@ public final class AgentProcess implements AutoCloseable {
 
     /** Command line of this build, to which a command is added. */
     public static List<String> rollcall() {
-        return List.of(JAVA, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-jar", System.getProperty("rollcall.jar"));
+        return rollcall(currentJar());
+    }
+
+    private static List<String> rollcall(Path jar) {
+        return Stream.concat(java(jar).stream(), Stream.of("-jar", jar.toString()))
+                .toList();
+    }
+
+    private static List<String> java(Path jar) {
+        return jar.equals(currentJar())
+                ? Stream.concat(JAVA.stream(), ClassArchive.OPTIONS.stream()).toList()
+                : JAVA;
     }
 }

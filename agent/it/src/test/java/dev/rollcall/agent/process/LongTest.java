@@ -21,4 +21,7 @@ public @interface LongTest {
 
     /** Whether every CI run includes the class, in the short form that {@link TestBuild#rounds} selects. The others rotate. */
     boolean always() default false;
+
+    /** Whether the class only tests the tables of benchmarks. It then runs with all long tests, and does not rotate. */
+    boolean benchmark() default false;
 }

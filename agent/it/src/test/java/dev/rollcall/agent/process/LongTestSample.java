@@ -43,6 +43,7 @@ public final class LongTestSample implements PostDiscoveryFilter {
     /** The classes that always run, and the one of {@link #GROUPS} groups of similar duration that the seed selects. */
     public static List<Class<?>> rotation(List<Class<?>> all, long seed) {
         List<Class<?>> longestFirst = new ArrayList<>(all);
+        longestFirst.removeIf(type -> type.getAnnotation(LongTest.class).benchmark());
         longestFirst.sort(
                 Comparator.<Class<?>>comparingInt(type -> -seconds(type)).thenComparing(Class::getName));
         int[] durations = new int[GROUPS];

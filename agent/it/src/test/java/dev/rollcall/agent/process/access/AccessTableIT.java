@@ -70,8 +70,8 @@ class AccessTableIT {
                         "--users=foreign,reader,owner,root",
                         "--directory=" + certificates);
         Path password = Files.writeString(directory.resolve("agents.password"), "agents");
-        List<String> common = new ArrayList<>(
-                List.of("--agent-user=agents", "--agent-password-file=" + password, "--drain-delay=0s"));
+        List<String> common = new ArrayList<>(List.of(
+                "--agent-user=agents", "--agent-password-file=" + password, "--drain-delay=0s", "--bcrypt-cost=4"));
         if (tls) {
             common.add("--certs-dir=" + certificates);
         }
@@ -155,6 +155,7 @@ class AccessTableIT {
         private final Who root;
         private final String name;
         private boolean changed = true;
+        private boolean listed;
 
         Trial(Callers callers, int port, Who root) {
             this.callers = callers;
@@ -186,14 +187,14 @@ class AccessTableIT {
                                     "PUT " + route.substring(2).replace("*", "x"))
                             .body()
                             .contains("is not supported by Rollcall"));
-            Set<String> listed = table().stream().map(Row::route).collect(Collectors.toSet());
+            Set<String> rows = table().stream().map(Row::route).collect(Collectors.toSet());
             assertEquals(
                     List.of(),
-                    routes.stream().filter(route -> !listed.contains(route)).toList(),
+                    routes.stream().filter(route -> !rows.contains(route)).toList(),
                     "routes that access-table.txt lacks");
             assertEquals(
                     List.of(),
-                    listed.stream().filter(route -> !routes.contains(route)).toList(),
+                    rows.stream().filter(route -> !routes.contains(route)).toList(),
                     "rows without a route");
         }
 
@@ -205,6 +206,10 @@ class AccessTableIT {
             as("PUT /v1/agent/maintenance?enable=false");
             as("PUT /v1/agent/service/maintenance/pay-1?enable=false");
             as("PUT /v1/agent/check/warn/pay-1-ttl?note=" + SECRET);
+        }
+
+        /** These lists follow a registration after seconds, and only reads show them. */
+        private void awaitLists() {
             Await.until(
                     "the history has the instance",
                     () -> as("GET /v1/services/payments/history").contains("pay-1"));
@@ -220,8 +225,13 @@ class AccessTableIT {
         String outcome(Row row, Who who, String expected) {
             if (changed) {
                 restore();
+                listed = false;
             }
             boolean write = !row.request().startsWith("GET ");
+            if (!write && !listed) {
+                awaitLists();
+                listed = true;
+            }
             String before = write ? state() : "";
             HttpResponse<String> response = callers.send(
                     who,
