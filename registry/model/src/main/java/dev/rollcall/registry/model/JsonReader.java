@@ -144,6 +144,16 @@ public class JsonReader {
         return new JsonReader(object(name));
     }
 
+    /** Returns readers of the objects of a list. */
+    public List<JsonReader> children(String name) {
+        return objects(name, JsonReader::new);
+    }
+
+    /** Returns the object that is read, not a copy. */
+    public JsonObject source() {
+        return json;
+    }
+
     public List<String> texts(String name) {
         return list(name, String.class, "a list of strings");
     }

@@ -20,6 +20,12 @@ public final class Labels {
 
     private Labels() {}
 
+    /** Whether {@link #requireName} accepts a text. */
+    public static boolean isName(String text) {
+        return HostNames.isLabel(text)
+                || (text.length() <= MAX_NAME_LENGTH && NAME.matcher(text).matches());
+    }
+
     /**
      * Validates a name or id for a registration, and returns it. Lookups take any text, because Consul's API does.
      *
@@ -27,7 +33,7 @@ public final class Labels {
      * @throws IllegalArgumentException if it is not valid
      */
     public static String requireName(String what, String name) {
-        if (name.length() > MAX_NAME_LENGTH || !NAME.matcher(name).matches()) {
+        if (!isName(name)) {
             throw new IllegalArgumentException(what + " '" + name + "' is not valid: use 1 to " + MAX_NAME_LENGTH
                     + " letters, digits and _ . : @ -, starting with a letter, a digit or _");
         }
