@@ -203,6 +203,7 @@ final class Discovery {
         HistoryRoutes historyRoutes = new HistoryRoutes(history.reader(), gate);
         ConsulRoutes consul = new ConsulRoutes(
                 registry,
+                operations.registrar(),
                 operations.external(),
                 operations.externalNodes(),
                 operations.nodes(),

@@ -7,6 +7,7 @@ import dev.rollcall.agent.config.ConfiguredRole;
 import dev.rollcall.agent.http.discovery.AgentListRoutes;
 import dev.rollcall.agent.http.discovery.InstanceRoutes;
 import dev.rollcall.agent.metrics.Metrics;
+import dev.rollcall.agent.registration.Registrar;
 import dev.rollcall.net.heap.HeapPool;
 import dev.rollcall.net.heap.HeapPool.Part;
 import dev.rollcall.net.heap.HeapShares;
@@ -48,6 +49,7 @@ final class RemoteOperations {
     private final NodeList nodes;
     private final LocalNode node;
     private final Presence presence;
+    private final Registrar registrar;
     private final InstanceRoutes instanceRoutes;
     private final AgentListRoutes agentRoutes;
 
@@ -97,11 +99,12 @@ final class RemoteOperations {
                         config.discovery().zone(),
                         Version.ROLLCALL,
                         () -> role.holdsStore() ? "voter" : "client"));
-        this.instanceRoutes = new InstanceRoutes(
+        this.registrar = new Registrar(
+                registry,
                 new InstanceRequests(loop, reader, registry.services(), table),
-                external,
                 config.identity().agentId(),
-                gate);
+                config.discovery().zone());
+        this.instanceRoutes = new InstanceRoutes(registrar, external, gate);
         Supplier<Future<JsonArray>> members = () -> membersAreAgents()
                 .compose(yes -> yes ? stores.members().get() : Future.succeededFuture(new JsonArray()));
         this.agentRoutes = new AgentListRoutes(
@@ -138,6 +141,10 @@ final class RemoteOperations {
 
     ExternalNodes externalNodes() {
         return externalNodes;
+    }
+
+    Registrar registrar() {
+        return registrar;
     }
 
     NodeList nodes() {

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.access;
 
 import dev.rollcall.agent.http.RequestFailures;
+import dev.rollcall.registry.local.NotSavedException;
 import dev.rollcall.registry.local.RegistrationRefusedException;
 import dev.rollcall.registry.local.RequestFailedException;
 import dev.rollcall.registry.local.UnknownServiceException;
@@ -38,6 +39,9 @@ public final class ChangeFailures {
         }
         if (cause instanceof RegistrationRefusedException refused) {
             return refused.isDenied() ? 403 : 503;
+        }
+        if (cause instanceof NotSavedException) {
+            return 500;
         }
         return cause instanceof InvalidServiceException ? 400 : cause instanceof UnknownServiceException ? 404 : 0;
     }

@@ -117,6 +117,11 @@ public final class Permit {
                         : Future.failedFuture(gate.refuse(context, 403, rights.user(), NODES_DENIED)));
     }
 
+    /** Checks {@link #ownsAgent}. */
+    public Future<Void> requireAgent() {
+        return ownsAgent().compose(owner -> owner ? Future.succeededFuture() : Future.failedFuture(notOwnerOfAgent()));
+    }
+
     /** Returns the error for a request that needs {@link #ownsAgent}. */
     public RejectedException notOwnerOfAgent() {
         return gate.refuse(
@@ -132,7 +137,7 @@ public final class Permit {
      *
      * @param registration may fail with {@link RegistrationRefusedException}
      */
-    public Future<Void> register(String service, Supplier<Future<Void>> registration) {
+    public <T> Future<T> register(String service, Supplier<Future<T>> registration) {
         return require(List.of(service))
                 .compose(owner -> gate.requireRegistrable(service))
                 .compose(permitted -> registration.get())

@@ -14,6 +14,7 @@ import dev.rollcall.agent.http.consul.common.ConsulErrors;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.consul.common.JsonBody;
 import dev.rollcall.agent.http.consul.query.TableQueries;
+import dev.rollcall.agent.registration.Registrar;
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.agents.NodeList;
@@ -87,6 +88,7 @@ public final class ConsulRoutes {
 
     public ConsulRoutes(
             Registry registry,
+            Registrar registrar,
             ExternalServices external,
             ExternalNodes externalNodes,
             NodeList nodeList,
@@ -104,7 +106,7 @@ public final class ConsulRoutes {
         this.nodes = new NodeRoutes(catalog, views, queries);
         this.cluster = new ClusterRoutes(agent, nodes, queries);
         this.services = new ServiceRoutes(registry, queries, blockingQueries, agent, gate);
-        this.registration = new RegistrationRoutes(registry, agent.name());
+        this.registration = new RegistrationRoutes(registrar, registry.services(), agent.name());
     }
 
     /** Returns the number of lists being sent. */

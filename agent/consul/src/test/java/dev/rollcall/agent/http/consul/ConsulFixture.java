@@ -8,6 +8,7 @@ import dev.rollcall.agent.grpc.ServerTransport;
 import dev.rollcall.agent.http.consul.common.BlockingQueries;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.agent.net.HostResolver;
+import dev.rollcall.agent.registration.Registrar;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.agents.NodeList;
 import dev.rollcall.registry.agents.Nodes;
@@ -16,6 +17,7 @@ import dev.rollcall.registry.external.ExternalNodes;
 import dev.rollcall.registry.external.ExternalServices;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.local.InstanceRequests;
 import dev.rollcall.registry.local.LocalServicesOptions;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
@@ -132,6 +134,8 @@ final class ConsulFixture implements AutoCloseable {
         Router router = Router.router(vertx);
         routes = new ConsulRoutes(
                 registry,
+                new Registrar(
+                        registry, new InstanceRequests(loop, store, registry.services(), registry.table()), "n1", ""),
                 external,
                 new ExternalNodes(loop, store, external),
                 nodes,

@@ -11,11 +11,10 @@ import dev.rollcall.agent.http.Problem;
 import dev.rollcall.agent.http.RequestFailures;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
+import dev.rollcall.agent.registration.Registrar;
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.registry.external.ExternalServices;
 import dev.rollcall.registry.local.ExternalService;
-import dev.rollcall.registry.local.InstanceRequests;
-import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.local.OverrideChange;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
@@ -50,25 +49,21 @@ import org.jspecify.annotations.Nullable;
 public final class InstanceRoutes {
     private static final int MAX_BODY_BYTES = 64 << 10;
     private static final String INSTANCE = "/v1/services/:name/instances/:id";
-    private static final Duration MAX_DURATION = Duration.ofDays(3_650);
 
     private static final List<String> OVERRIDE_FIELDS = List.of("drain", "weight", "tags", "reason", "until", "for");
     private static final List<String> SERVICE_FIELDS =
             List.of("service", "id", "address", "port", "zone", "tags", "meta", "weight", "checks");
     private static final List<String> CHECK_FIELDS = List.of("target", "interval", "timeout");
 
-    private final InstanceRequests requests;
+    private final Registrar registrar;
     private final ExternalServices external;
-    private final String agent;
     private final Gate gate;
     private final BodyReader bodies =
             new BodyReader(new BodyMemory(HeapShares.ofThisProcess().instanceRequestBytes()), MAX_BODY_BYTES);
 
-    /** @param agent name of this agent */
-    public InstanceRoutes(InstanceRequests requests, ExternalServices external, String agent, Gate gate) {
-        this.requests = requests;
+    public InstanceRoutes(Registrar registrar, ExternalServices external, Gate gate) {
+        this.registrar = registrar;
         this.external = external;
-        this.agent = agent;
         this.gate = gate;
     }
 
@@ -116,16 +111,8 @@ public final class InstanceRoutes {
         Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
         String reason = body.text("reason");
         for (Part part : Part.values()) {
-            boolean drain = part == Part.DRAIN;
-            if (drain ? body.flag(part.text()) : body.has(part.text())) {
-                parts.put(
-                        part,
-                        new InstanceOverride.Origin(
-                                drain && reason.isBlank() ? LocalServices.DEFAULT_MAINTENANCE : reason,
-                                Permit.of(context).userOrAgent(),
-                                agent,
-                                now,
-                                until(body, now)));
+            if (part == Part.DRAIN ? body.flag(part.text()) : body.has(part.text())) {
+                parts.put(part, registrar.origin(Permit.of(context), part, reason, now, until(body, now)));
             } else if (body.has(part.text()) || body.isNull(part.text())) {
                 ended.add(part);
             }
@@ -145,38 +132,27 @@ public final class InstanceRoutes {
             }
             return null;
         }
-        Instant until;
         try {
-            until = body.has("for")
+            return body.has("for")
                     ? now.plus(body.duration("for", Duration.ZERO))
                     : OffsetDateTime.parse(body.text("until")).toInstant();
         } catch (DateTimeParseException malformed) {
             throw RequestBody.invalid("until has to be a time with its offset, such as 2030-01-31T18:00:00Z");
         }
-        if (!until.isAfter(now) || until.isAfter(now.plus(MAX_DURATION))) {
-            throw RequestBody.invalid(
-                    "the end " + until + " has to be in the next ten years; the time of this agent is " + now);
-        }
-        return until;
     }
 
     private Future<JsonObject> override(RoutingContext context, InstanceOverride set, Set<Part> ended, String reason) {
         Permit permit = Permit.of(context);
         OverrideChange change = new OverrideChange(set, ended, reason, permit.userOrAgent());
         boolean wait = Parameters.exactFlag(context, "wait");
-        return forInstance(
-                        context,
-                        (service, id) -> wait
-                                ? requests.overrideAndWait(service, id, change, permit.writer(service))
-                                : requests.override(service, id, change, permit.writer(service)))
+        return registrar
+                .override(permit, context.pathParam("name"), context.pathParam("id"), change, wait)
                 .map(InstanceRecord::encode);
     }
 
     private Future<JsonObject> checks(RoutingContext context) {
-        return forInstance(
-                        context,
-                        (service, id) ->
-                                requests.checks(service, id, Permit.of(context).writer(service)))
+        return registrar
+                .readChecks(Permit.of(context), context.pathParam("name"), context.pathParam("id"))
                 .map(checks -> JsonObject.of("checks", checks));
     }
 

@@ -1,17 +1,20 @@
-package dev.rollcall.agent.http.consul;
+package dev.rollcall.agent.registration;
 
 import dev.rollcall.registry.Registry;
+import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.local.RegistrationRefusedException;
 import dev.rollcall.registry.local.UnknownServiceException;
+import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.Subscription;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /**
- * Waits until this agent's table shows a change of its own services, because clients of Consul expect to read what they
+ * Waits until this agent's table shows a change of its own services, because clients expect to read what they
  * have written.
  */
 final class TableSync {
@@ -32,6 +35,23 @@ final class TableSync {
      */
     Future<Void> await(String service, String id) {
         return awaitAccepted(service, id).otherwiseEmpty();
+    }
+
+    /** Changes an instance and waits like {@link #await}. Returns the instance as it was found. */
+    Future<Instance> change(Future<Instance> target, Function<Instance, Future<Void>> change) {
+        return target.compose(one -> change.apply(one)
+                .compose(done -> await(one.service(), one.id()))
+                .map(one));
+    }
+
+    /** Like {@link #await}, for all local instances. */
+    Future<Void> awaitAll() {
+        return services.list()
+                .compose(all -> Future.join(all.stream()
+                        .map(LocalService::instance)
+                        .map(service -> await(service.service(), service.id()))
+                        .toList()))
+                .mapEmpty();
     }
 
     /** Like {@link #await}, but fails with {@link RegistrationRefusedException}. */

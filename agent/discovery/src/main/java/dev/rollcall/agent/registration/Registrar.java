@@ -1,0 +1,255 @@
+package dev.rollcall.agent.registration;
+
+import dev.rollcall.agent.access.LocalViews;
+import dev.rollcall.agent.access.Permit;
+import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.net.text.Labels;
+import dev.rollcall.registry.Registry;
+import dev.rollcall.registry.local.InstanceRequests;
+import dev.rollcall.registry.local.LocalService;
+import dev.rollcall.registry.local.LocalServices;
+import dev.rollcall.registry.local.OverrideChange;
+import dev.rollcall.registry.local.RegistrationState;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceOverride;
+import dev.rollcall.registry.model.InstanceOverride.Part;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.ServiceDefinition;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonArray;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Registers and changes instances for all APIs. It fills in defaults, derives ids, checks permissions, waits until lookups show a
+ * change, and undoes a registration that is refused. Names and ids are labels or the registered ones. Thread-safe.
+ */
+public final class Registrar {
+    /** If the store is unavailable, the instance expires by TTL. */
+    private static final long STORE_WAIT_MS = 2_000;
+
+    private static final Duration MAX_OVERRIDE = Duration.ofDays(3_650);
+
+    private final LocalServices services;
+    private final InstanceRequests requests;
+    private final TableSync table;
+    private final InstanceFinder finder;
+    private final CheckRegistrar checks;
+    private final String agent;
+    private final String zone;
+
+    /** Where the id of a registration is unique. */
+    public enum IdScope {
+        /** Among the instances of its service, on all agents. */
+        SERVICE,
+        /** On this agent, among all services. The label of the instance derives from the name of the agent. */
+        AGENT
+    }
+
+    /** Creates the registrar of the agent with this name and zone. */
+    public Registrar(Registry registry, InstanceRequests requests, String agent, String zone) {
+        this.services = registry.services();
+        this.requests = requests;
+        this.table = new TableSync(registry);
+        this.finder = new InstanceFinder(registry);
+        this.checks = new CheckRegistrar(services, finder, table);
+        this.agent = agent;
+        this.zone = zone;
+    }
+
+    public CheckRegistrar checks() {
+        return checks;
+    }
+
+    /** Gives a definition without a zone that of its agent. One without an address follows the address of the host. */
+    public static ServiceDefinition withDefaults(ServiceDefinition given, String zone) {
+        return given.zone().isEmpty() && !zone.isEmpty()
+                ? given.toBuilder().zone(zone).build()
+                : given;
+    }
+
+    /**
+     * Registers an instance of this agent, or changes it in place.
+     *
+     * @param keepChecks see {@link LocalServices#register}
+     * @return empty if another request has deregistered the instance meanwhile
+     */
+    public Future<Optional<Instance>> register(
+            Permit permit, ServiceDefinition given, IdScope scope, boolean keepChecks) {
+        return permit.register(
+                given.name(),
+                () -> finder.withId(given.registeredId()).compose(same -> {
+                    ServiceDefinition definition = withDefaults(withId(given, scope, same), zone);
+                    List<LocalService> replaced = replacedBy(definition, same);
+                    return permit.requireAffected(
+                                    replaced.stream().map(LocalViews::name).toList())
+                            .compose(owner -> write(permit, definition, keepChecks, replaced))
+                            .compose(written ->
+                                    deregisterOthers(permit, definition).map(written));
+                }));
+    }
+
+    /** An instance keeps its label, and so its traffic and its drain, if it is registered again in the other scope or by label. */
+    private ServiceDefinition withId(ServiceDefinition given, IdScope scope, List<LocalService> same) {
+        String id = given.registeredId();
+        String ofService = Labels.of(id);
+        String ofAgent = Labels.ofInstance(id, agent);
+        Optional<Instance> earlier = same.stream()
+                .map(LocalService::instance)
+                .filter(one -> one.service().equals(given.name()))
+                .filter(one -> one.id().equals(ofService) || one.id().equals(ofAgent))
+                .findFirst();
+        String label = earlier.map(Instance::id).orElse(scope == IdScope.AGENT ? ofAgent : ofService);
+        String registeredId = earlier.map(Instance::registeredId)
+                .filter(Predicate.not(id::equalsIgnoreCase))
+                .orElse(id);
+        String name = earlier.map(Instance::registeredName)
+                .filter(known -> given.attributes().name().isEmpty() && !known.equalsIgnoreCase(given.name()))
+                .orElse(given.attributes().name());
+        return given.toBuilder()
+                .id(label)
+                .attributes(all -> all.withNames(name, registeredId.equals(label) ? "" : registeredId))
+                .build();
+    }
+
+    private static IdScope scopeOf(ServiceDefinition definition) {
+        return Labels.of(definition.registeredId()).equals(definition.id()) ? IdScope.SERVICE : IdScope.AGENT;
+    }
+
+    private static List<LocalService> replacedBy(ServiceDefinition definition, List<LocalService> sameId) {
+        return sameId.stream()
+                .filter(other -> other.instance().registeredId().equalsIgnoreCase(definition.registeredId()))
+                .filter(other ->
+                        LocalViews.name(other).equals(definition.name()) || scopeOf(definition) == IdScope.AGENT)
+                .toList();
+    }
+
+    private Future<Optional<Instance>> write(
+            Permit permit, ServiceDefinition definition, boolean keepChecks, List<LocalService> replaced) {
+        replaced.forEach(Registrar::requireNotConfigured);
+        String name = definition.name();
+        String label = Objects.requireNonNull(definition.id());
+        boolean isNew = replaced.stream().map(LocalViews::name).noneMatch(name::equals);
+        return services.as(permit.user())
+                .register(definition, keepChecks)
+                .compose(saved -> table.awaitAccepted(name, label)
+                        .compose(accepted -> services.find(name, label))
+                        .map(found -> found.map(written -> requireOwned(written, definition)))
+                        .recover(refusal -> isNew
+                                ? remove(permit, name, label).transform(undone -> Future.failedFuture(refusal))
+                                : Future.failedFuture(refusal)));
+    }
+
+    private static void requireNotConfigured(LocalService service) {
+        if (service.configured()) {
+            throw new InvalidServiceException(
+                    "service ID \"" + service.instance().id()
+                            + "\" is defined by the agent's flags or services file: change it there, or use another ID");
+        }
+    }
+
+    /** In the scope of an agent, only agents with one name conflict. The caller cannot correct that, so its instance waits. */
+    private static Instance requireOwned(LocalService written, ServiceDefinition definition) {
+        if (written.state() == RegistrationState.CONFLICT && scopeOf(definition) == IdScope.SERVICE) {
+            throw new RejectedException(
+                    409,
+                    "another agent or an external service has the id " + definition.registeredId()
+                            + " in this service: deregister that instance, or use another id");
+        }
+        return written.instance();
+    }
+
+    /** Deregisters the instances that had the id of a registration. */
+    private Future<?> deregisterOthers(Permit permit, ServiceDefinition kept) {
+        return finder.withId(kept.registeredId())
+                .compose(same -> permit.requireAny(replacedBy(kept, same), LocalViews::name))
+                .compose(same -> Future.join(same.stream()
+                        .filter(other -> !other.configured())
+                        .map(LocalService::instance)
+                        .filter(other -> !(other.service().equals(kept.name())
+                                && other.id().equals(kept.id())))
+                        .map(other -> remove(permit, other.service(), other.id()))
+                        .toList()));
+    }
+
+    /** Deregisters an instance of this agent and returns it. If the service is null, the id alone names the instance. */
+    public Future<Instance> deregister(Permit permit, @Nullable String service, String id) {
+        return table.change(finder.local(permit, service, id), one -> remove(permit, one.service(), one.id()));
+    }
+
+    private Future<Void> remove(Permit permit, String service, String label) {
+        return services.as(permit.user())
+                .deregister(service, label)
+                .timeout(STORE_WAIT_MS, TimeUnit.MILLISECONDS)
+                .recover(failure ->
+                        failure instanceof TimeoutException ? Future.succeededFuture() : Future.failedFuture(failure));
+    }
+
+    /** Starts or ends the maintenance mode of an instance of this agent. */
+    public Future<Instance> setMaintenance(Permit permit, String id, boolean enable, String reason) {
+        return table.change(
+                finder.local(permit, null, id),
+                one -> services.as(permit.user()).setMaintenance(one.service(), one.id(), enable, reason));
+    }
+
+    /** Starts or ends the maintenance mode of this agent, which applies to all its services. */
+    public Future<Void> setAgentMaintenance(Permit permit, boolean enable, String reason) {
+        return permit.ownsAgent()
+                .compose(owner -> owner
+                        ? services.as(permit.user()).setAgentMaintenance(enable, reason)
+                        : maintainEach(permit, enable, reason))
+                .compose(ignored -> table.awaitAll());
+    }
+
+    /** The mode of the agent would also apply to services that other teams register later. */
+    private Future<Void> maintainEach(Permit permit, boolean enable, String reason) {
+        return services.isAgentInMaintenance()
+                .compose(agentMode -> services.list().compose(all -> {
+                    if (all.isEmpty() || (agentMode && !enable)) {
+                        throw permit.notOwnerOfAgent();
+                    }
+                    return permit.requireAffected(
+                                    all.stream().map(LocalViews::name).toList())
+                            .compose(owner -> Future.join(all.stream()
+                                    .map(LocalService::instance)
+                                    .map(each -> services.as(permit.user())
+                                            .setTeamMaintenance(each.service(), each.id(), enable, reason))
+                                    .toList()))
+                            .mapEmpty();
+                }));
+    }
+
+    /** Returns the origin of a part of an override that a caller sets. */
+    public InstanceOverride.Origin origin(
+            Permit permit, Part part, String reason, Instant now, @Nullable Instant until) {
+        if (until != null && (!until.isAfter(now) || until.isAfter(now.plus(MAX_OVERRIDE)))) {
+            throw new InvalidServiceException(
+                    "the end " + until + " has to be in the next ten years; the time of this agent is " + now);
+        }
+        String shown = part == Part.DRAIN && reason.isBlank() ? LocalServices.DEFAULT_MAINTENANCE : reason;
+        return new InstanceOverride.Origin(shown, permit.userOrAgent(), agent, now, until);
+    }
+
+    /** Changes the override of an instance of any agent, and optionally waits for the drain delay of that agent. */
+    public Future<Instance> override(Permit permit, String name, String id, OverrideChange change, boolean wait) {
+        String service = Labels.of(name);
+        return finder.label(permit, service, id)
+                .compose(label -> wait
+                        ? requests.overrideAndWait(service, label, change, permit.writer(service))
+                        : requests.override(service, label, change, permit.writer(service)));
+    }
+
+    /** Returns the checks of an instance of any agent with their outputs, which only its owners may read. */
+    public Future<JsonArray> readChecks(Permit permit, String name, String id) {
+        String service = Labels.of(name);
+        return finder.label(permit, service, id)
+                .compose(label -> requests.checks(service, label, permit.writer(service)));
+    }
+}
