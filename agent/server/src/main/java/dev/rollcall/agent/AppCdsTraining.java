@@ -7,11 +7,11 @@ import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.channel.GrpcClient;
 import dev.rollcall.agent.channel.ResponseListener;
 import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.agent.tls.CertificateAuthority;
 import dev.rollcall.agent.tls.FullHandshakes;
 import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.agent.tls.TlsSettings;
-import dev.rollcall.storage.api.Compare;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RequestOp;
@@ -286,14 +286,10 @@ public final class AppCdsTraining {
                     send(
                             EtcdMethod.TXN,
                             TxnRequest.newBuilder()
-                                    .addCompare(Compare.newBuilder()
-                                            .setKey(key)
-                                            .setTarget(Compare.CompareTarget.MOD)
-                                            .setModRevision(0))
+                                    .addCompare(TxnParts.modifiedAt(key, 0))
                                     .addSuccess(RequestOp.newBuilder().setRequestPut(put))
-                                    .addFailure(RequestOp.newBuilder()
-                                            .setRequestRange(
-                                                    RangeRequest.newBuilder().setKey(key)))
+                                    .addFailure(TxnParts.get(
+                                            RangeRequest.newBuilder().setKey(key)))
                                     .build());
                 default -> send(EtcdMethod.PUT, put);
             }

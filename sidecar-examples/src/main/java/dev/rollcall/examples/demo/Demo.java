@@ -1,6 +1,7 @@
 package dev.rollcall.examples.demo;
 
 import dev.rollcall.examples.Flags;
+import dev.rollcall.net.file.PrivateFiles;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
@@ -195,7 +196,7 @@ public final class Demo {
         try {
             children.killAll();
             if (!keepFiles) {
-                children.deleteFiles();
+                PrivateFiles.deleteTree(children.directory());
             }
         } catch (IOException e) {
             System.err.println("cannot delete " + children.directory() + ": " + e.getMessage());

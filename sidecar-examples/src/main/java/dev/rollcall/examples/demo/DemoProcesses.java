@@ -2,16 +2,12 @@ package dev.rollcall.examples.demo;
 
 import java.io.File;
 import java.io.IOException;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.jspecify.annotations.Nullable;
 
 /** Starts the processes of the demo and kills them at its end. Owns the directory with their data and logs. */
 final class DemoProcesses {
@@ -63,23 +59,6 @@ final class DemoProcesses {
         for (ChildProcess child : started) {
             child.awaitExit(KILL_TIMEOUT_MS);
         }
-    }
-
-    /** Deletes logs and data. */
-    void deleteFiles() throws IOException {
-        Files.walkFileTree(directory, new SimpleFileVisitor<>() {
-            @Override
-            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
-                Files.delete(file);
-                return FileVisitResult.CONTINUE;
-            }
-
-            @Override
-            public FileVisitResult postVisitDirectory(Path visited, @Nullable IOException failure) throws IOException {
-                Files.delete(visited);
-                return FileVisitResult.CONTINUE;
-            }
-        });
     }
 
     private synchronized ChildProcess start(String name, List<String> program, List<String> arguments) {

@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -91,7 +90,7 @@ final class RestoreTarget implements AutoCloseable {
             moveStore(path, aside);
         }
         moveStore(staging, path);
-        delete(staging);
+        PrivateFiles.deleteTree(staging);
         PrivateFiles.force(path);
         return aside;
     }
@@ -108,21 +107,10 @@ final class RestoreTarget implements AutoCloseable {
     public void close() throws IOException {
         try {
             if (!installing) {
-                delete(created ? path : staging);
+                PrivateFiles.deleteTree(created ? path : staging);
             }
         } finally {
             DataDirectory.release(path, lock);
-        }
-    }
-
-    /** Deletes a directory with its content. */
-    static void delete(Path directory) throws IOException {
-        if (Files.exists(directory)) {
-            try (Stream<Path> files = Files.walk(directory)) {
-                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.delete(file);
-                }
-            }
         }
     }
 }

@@ -141,7 +141,7 @@ public final class SavedSnapshot {
         } catch (DamagedFileException e) {
             throw damaged(path, e.problem());
         } finally {
-            RestoreTarget.delete(scratch);
+            PrivateFiles.deleteTree(scratch);
         }
     }
 

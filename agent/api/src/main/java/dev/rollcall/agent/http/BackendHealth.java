@@ -1,9 +1,7 @@
 package dev.rollcall.agent.http;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.Message;
-import com.google.protobuf.Parser;
+import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
@@ -123,7 +121,7 @@ public final class BackendHealth implements HealthSource {
     public Future<Set<String>> alarms() {
         byte[] request = AlarmRequest.getDefaultInstance().toByteArray();
         return call(EtcdMethod.ALARM, request, false)
-                .compose(bytes -> parse(AlarmResponse.parser(), bytes))
+                .compose(bytes -> Requests.parseResponse(AlarmResponse.parser(), bytes))
                 .map(response -> {
                     Set<String> raised = new TreeSet<>();
                     for (AlarmMember alarm : response.getAlarmsList()) {
@@ -157,7 +155,8 @@ public final class BackendHealth implements HealthSource {
 
     private Future<StatusResponse> status() {
         byte[] request = StatusRequest.getDefaultInstance().toByteArray();
-        return call(EtcdMethod.STATUS, request, false).compose(bytes -> parse(StatusResponse.parser(), bytes));
+        return call(EtcdMethod.STATUS, request, false)
+                .compose(bytes -> Requests.parseResponse(StatusResponse.parser(), bytes));
     }
 
     private Future<byte[]> call(EtcdMethod method, byte[] request, boolean requireLeader) {
@@ -170,14 +169,6 @@ public final class BackendHealth implements HealthSource {
     /** Whether the member rejected the request for lack of a user or permission, which also proves that it responds. */
     private static boolean isAuthError(Throwable failure) {
         return EtcdError.USER_EMPTY.matches(failure) || EtcdError.PERMISSION_DENIED.matches(failure);
-    }
-
-    static <T extends Message> Future<T> parse(Parser<T> parser, byte[] bytes) {
-        try {
-            return Future.succeededFuture(parser.parseFrom(bytes));
-        } catch (InvalidProtocolBufferException e) {
-            return Future.failedFuture(e);
-        }
     }
 
     private static byte[] request(boolean serializable) {

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.http;
 
-import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
@@ -73,7 +73,7 @@ public final class MemberList {
         CallContext context = CallContext.internal(false, LIST_TIMEOUT_MS);
         Future<List<Member>> members = backend.unary(EtcdMethod.MEMBER_LIST, list, context)
                 .timeout(LIST_TIMEOUT_MS, TimeUnit.MILLISECONDS)
-                .compose(bytes -> BackendHealth.parse(MemberListResponse.parser(), bytes))
+                .compose(bytes -> Requests.parseResponse(MemberListResponse.parser(), bytes))
                 .map(MemberListResponse::getMembersList);
         Future<@Nullable StatusResponse> own = status(backend.unary(EtcdMethod.STATUS, status, context));
         return members.compose(
@@ -137,12 +137,8 @@ public final class MemberList {
 
     /** Returns the status, or null if the member does not respond. */
     private static Future<@Nullable StatusResponse> status(Future<byte[]> response) {
-        return response.timeout(PROBE_TIMEOUT_MS, TimeUnit.MILLISECONDS).transform((bytes, failure) -> {
-            try {
-                return Future.succeededFuture(bytes == null ? null : StatusResponse.parseFrom(bytes));
-            } catch (InvalidProtocolBufferException e) {
-                return Future.succeededFuture(null);
-            }
-        });
+        return response.timeout(PROBE_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                .compose(bytes -> Requests.parseResponse(StatusResponse.parser(), bytes))
+                .otherwiseEmpty();
     }
 }

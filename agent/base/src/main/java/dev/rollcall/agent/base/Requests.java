@@ -7,6 +7,7 @@ import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
+import io.vertx.core.Future;
 
 /** Parses request messages. */
 public final class Requests {
@@ -29,6 +30,15 @@ public final class Requests {
         } catch (InvalidProtocolBufferException e) {
             throw new EtcdException(
                     GrpcStatus.INTERNAL, "grpc: failed to unmarshal the received message: " + e.getMessage());
+        }
+    }
+
+    /** Parses the response of a call. */
+    public static <T> Future<T> parseResponse(Parser<T> parser, byte[] bytes) {
+        try {
+            return Future.succeededFuture(parser.parseFrom(bytes));
+        } catch (InvalidProtocolBufferException e) {
+            return Future.failedFuture(e);
         }
     }
 }

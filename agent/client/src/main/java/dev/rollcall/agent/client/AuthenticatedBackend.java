@@ -1,6 +1,7 @@
 package dev.rollcall.agent.client;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
@@ -135,12 +136,8 @@ public final class AuthenticatedBackend implements Backend {
         return backend.unary(EtcdMethod.AUTHENTICATE, request.toByteArray(), with(null, context))
                 .compose(response -> {
                     acceptedPassword = tried;
-                    try {
-                        return Future.succeededFuture(
-                                AuthenticateResponse.parseFrom(response).getToken());
-                    } catch (InvalidProtocolBufferException e) {
-                        return Future.failedFuture(e);
-                    }
+                    return Requests.parseResponse(AuthenticateResponse.parser(), response)
+                            .map(AuthenticateResponse::getToken);
                 });
     }
 

@@ -1,9 +1,9 @@
 package dev.rollcall.agent.client;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
+import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
@@ -161,13 +161,7 @@ public final class EtcdClient implements Backend {
 
     <T> Future<T> call(EtcdMethod method, Message request, Parser<T> parser, CallContext context) {
         return onLoop(() -> backend.unary(method, request.toByteArray(), context)
-                .compose(response -> {
-                    try {
-                        return Future.succeededFuture(parser.parseFrom(response));
-                    } catch (InvalidProtocolBufferException e) {
-                        return Future.failedFuture(e);
-                    }
-                }));
+                .compose(response -> Requests.parseResponse(parser, response)));
     }
 
     /**

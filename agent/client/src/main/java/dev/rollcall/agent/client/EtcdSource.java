@@ -39,9 +39,7 @@ public record EtcdSource(EtcdClient client, KeyRange range) implements KeySource
         KeyRange read = key == null
                 ? range
                 : KeyRange.key(key.isEmpty() ? range.start() : ByteString.copyFrom(key, StandardCharsets.ISO_8859_1));
-        RangeRequest.Builder request = RangeRequest.newBuilder()
-                .setKey(read.start())
-                .setRangeEnd(read.end())
+        RangeRequest.Builder request = read.request()
                 .setRevision(query.revision())
                 .setMinModRevision(query.minModRevision())
                 .setLimit(query.limit());

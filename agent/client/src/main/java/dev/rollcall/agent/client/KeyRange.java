@@ -1,6 +1,7 @@
 package dev.rollcall.agent.client;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.storage.api.RangeRequest;
 
 /**
  * A range of keys in etcd's notation.
@@ -28,6 +29,11 @@ public record KeyRange(ByteString start, ByteString end) {
     /** The part of this range that begins with another key. */
     public KeyRange from(ByteString key) {
         return new KeyRange(key, end);
+    }
+
+    /** Starts a request that reads this range. */
+    public RangeRequest.Builder request() {
+        return RangeRequest.newBuilder().setKey(start).setRangeEnd(end);
     }
 
     /** The next key after this one. */

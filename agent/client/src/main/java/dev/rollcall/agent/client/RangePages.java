@@ -32,11 +32,7 @@ public final class RangePages {
     RangePages(RangeScan scan, KeyRange range, boolean stale, int firstKeys, int maxKeys) {
         this.scan = scan;
         this.maxKeys = maxKeys;
-        this.request = RangeRequest.newBuilder()
-                .setKey(range.start())
-                .setRangeEnd(range.end())
-                .setLimit(firstKeys)
-                .setSerializable(stale);
+        this.request = range.request().setLimit(firstKeys).setSerializable(stale);
     }
 
     /** Revision of the store that the pages show; 0 before the first one. */

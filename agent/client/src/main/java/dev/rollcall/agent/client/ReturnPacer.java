@@ -1,6 +1,6 @@
 package dev.rollcall.agent.client;
 
-import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.net.GrpcStatus;
@@ -106,12 +106,8 @@ final class ReturnPacer {
                                 && error.code() != GrpcStatus.DEADLINE_EXCEEDED;
                         return responded ? Future.succeededFuture(true) : Future.failedFuture(cause);
                     }
-                    try {
-                        return Future.succeededFuture(
-                                StatusResponse.parseFrom(status).getLeader() != 0);
-                    } catch (InvalidProtocolBufferException e) {
-                        return Future.failedFuture(e);
-                    }
+                    return Requests.parseResponse(StatusResponse.parser(), status)
+                            .map(parsed -> parsed.getLeader() != 0);
                 });
     }
 }

@@ -5,6 +5,7 @@ import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.client.RangePages;
+import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RequestOp;
@@ -63,13 +64,11 @@ public final class EntryList extends ListSource {
     }
 
     private static RequestOp range(ByteString first, ByteString last, long revision, boolean stale) {
-        return RequestOp.newBuilder()
-                .setRequestRange(RangeRequest.newBuilder()
-                        .setKey(first)
-                        .setRangeEnd(KeyRange.after(last))
-                        .setRevision(revision)
-                        .setSerializable(stale))
-                .build();
+        return TxnParts.get(RangeRequest.newBuilder()
+                .setKey(first)
+                .setRangeEnd(KeyRange.after(last))
+                .setRevision(revision)
+                .setSerializable(stale));
     }
 
     private static Map<ByteString, KeyValue> byKey(TxnResponse response, int index, ByteString prefix) {

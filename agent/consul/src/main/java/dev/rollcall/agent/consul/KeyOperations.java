@@ -4,9 +4,8 @@ import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.registry.port.CompareAndRetry;
-import dev.rollcall.storage.api.Compare;
-import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;
@@ -75,7 +74,7 @@ public final class KeyOperations {
         return authentication.getAsBoolean() && !keys.isEmpty()
                 ? txn(TxnRequest.newBuilder()
                         .addAllFailure(keys.stream()
-                                .map(key -> KeyWrite.delete(StoreKeys.value(key)))
+                                .map(key -> TxnParts.delete(StoreKeys.value(key)))
                                 .toList())
                         .build())
                 : Future.succeededFuture();
@@ -97,8 +96,8 @@ public final class KeyOperations {
                 .addSuccess(RequestOp.newBuilder()
                         .setRequestTxn(TxnRequest.newBuilder()
                                 .addCompare(KeyWrite.unchanged(StoreKeys.lock(key), null))
-                                .addFailure(KeyWrite.delete(StoreKeys.lockDelay(key)))));
-        PARTS.forEach(prefix -> txn.addSuccess(KeyWrite.delete(prefix.concat(key))));
+                                .addFailure(TxnParts.delete(StoreKeys.lockDelay(key)))));
+        PARTS.forEach(prefix -> txn.addSuccess(TxnParts.delete(prefix.concat(key))));
         return txn;
     }
 
@@ -106,9 +105,8 @@ public final class KeyOperations {
     public Future<Boolean> deleteIfUnchanged(ByteString key, long modifyIndex) {
         ByteString value = StoreKeys.value(key);
         TxnRequest.Builder txn = deletion(key)
-                .addCompare(KeyWrite.unchanged(value, null).toBuilder().setModRevision(modifyIndex))
-                .addFailure(RequestOp.newBuilder()
-                        .setRequestRange(RangeRequest.newBuilder().setKey(value).setCountOnly(true)));
+                .addCompare(TxnParts.modifiedAt(value, modifyIndex))
+                .addFailure(TxnParts.get(RangeRequest.newBuilder().setKey(value).setCountOnly(true)));
         return txn(txn.build())
                 .map(response -> response.getSucceeded()
                         || response.getResponses(0).getResponseRange().getCount() == 0);
@@ -125,12 +123,8 @@ public final class KeyOperations {
     /** Reads the locks with a prefix, and returns the transaction that deletes all keys with it. */
     public Future<TxnRequest> deletionOfAll(ByteString prefix) {
         KeyRange range = KeyRange.prefix(StoreKeys.lock(prefix));
-        RangeRequest request = RangeRequest.newBuilder()
-                .setKey(range.start())
-                .setRangeEnd(range.end())
-                .setKeysOnly(true)
-                .setLimit(MAX_DELETED_LOCKS)
-                .build();
+        RangeRequest request =
+                range.request().setKeysOnly(true).setLimit(MAX_DELETED_LOCKS).build();
         return client.call(EtcdMethod.RANGE, request, RangeResponse.parser())
                 .map(locks -> deletionOfAll(prefix, locks));
     }
@@ -138,28 +132,16 @@ public final class KeyOperations {
     /** Deletes the markers of these locks, unless there is a newer lock. With too many locks, deletes all markers. */
     private static TxnRequest deletionOfAll(ByteString prefix, RangeResponse locks) {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
-        PARTS.forEach(part -> txn.addSuccess(deleteRange(part.concat(prefix))));
+        PARTS.forEach(part -> txn.addSuccess(TxnParts.delete(KeyRange.prefix(part.concat(prefix)))));
         if (locks.getMore()) {
-            return txn.addSuccess(deleteRange(StoreKeys.lockDelay(prefix))).build();
+            return txn.addSuccess(TxnParts.delete(KeyRange.prefix(StoreKeys.lockDelay(prefix))))
+                    .build();
         }
         locks.getKvsList()
                 .forEach(lock -> txn.addSuccess(
-                        KeyWrite.delete(StoreKeys.lockDelay(StoreKeys.strip(StoreKeys.LOCKS, lock.getKey())))));
+                        TxnParts.delete(StoreKeys.lockDelay(StoreKeys.strip(StoreKeys.LOCKS, lock.getKey())))));
         KeyRange range = KeyRange.prefix(StoreKeys.lock(prefix));
-        return txn.addCompare(Compare.newBuilder()
-                        .setKey(range.start())
-                        .setRangeEnd(range.end())
-                        .setTarget(Compare.CompareTarget.MOD)
-                        .setResult(Compare.CompareResult.LESS)
-                        .setModRevision(locks.getHeader().getRevision() + 1))
-                .build();
-    }
-
-    private static RequestOp deleteRange(ByteString prefix) {
-        KeyRange range = KeyRange.prefix(prefix);
-        return RequestOp.newBuilder()
-                .setRequestDeleteRange(
-                        DeleteRangeRequest.newBuilder().setKey(range.start()).setRangeEnd(range.end()))
+        return txn.addCompare(TxnParts.unchangedSince(range, locks.getHeader().getRevision()))
                 .build();
     }
 

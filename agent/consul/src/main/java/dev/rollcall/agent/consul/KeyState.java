@@ -1,7 +1,8 @@
 package dev.rollcall.agent.consul;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.storage.api.Compare;
+import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RequestOp;
@@ -39,20 +40,12 @@ public record KeyState(
     static TxnRequest requestForWrite(ByteString key, ByteString value, boolean serializable, long revision) {
         List<RequestOp> reads = reads(key, true, serializable, revision);
         TxnRequest.Builder txn = TxnRequest.newBuilder()
-                .addCompare(Compare.newBuilder()
-                        .setKey(StoreKeys.value(key))
-                        .setTarget(Compare.CompareTarget.VALUE)
-                        .setResult(Compare.CompareResult.EQUAL)
-                        .setValue(value))
+                .addCompare(TxnParts.hasValue(StoreKeys.value(key), value))
                 .addAllSuccess(reads)
                 .addAllFailure(reads);
         if (revision != 0) {
             // Comparisons see the current value only.
-            txn.addCompare(Compare.newBuilder()
-                    .setKey(StoreKeys.value(key))
-                    .setTarget(Compare.CompareTarget.MOD)
-                    .setResult(Compare.CompareResult.LESS)
-                    .setModRevision(revision + 1));
+            txn.addCompare(TxnParts.unchangedSince(KeyRange.key(StoreKeys.value(key)), revision));
         }
         return txn.build();
     }
@@ -70,9 +63,7 @@ public record KeyState(
     }
 
     private static RequestOp read(RangeRequest options, ByteString storeKey, boolean keysOnly) {
-        return RequestOp.newBuilder()
-                .setRequestRange(options.toBuilder().setKey(storeKey).setKeysOnly(keysOnly))
-                .build();
+        return TxnParts.get(options.toBuilder().setKey(storeKey).setKeysOnly(keysOnly));
     }
 
     static KeyState of(TxnResponse response) {

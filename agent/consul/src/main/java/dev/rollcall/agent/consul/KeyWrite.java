@@ -1,11 +1,9 @@
 package dev.rollcall.agent.consul;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.storage.api.Compare;
-import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.KeyValue;
-import dev.rollcall.storage.api.PutRequest;
-import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
 import org.jspecify.annotations.Nullable;
 
@@ -60,8 +58,8 @@ public record KeyWrite(ByteString key, ByteString value, long flags, Condition c
                     ? new Plan(
                             true,
                             write(state, after, 0)
-                                    .addSuccess(delete(StoreKeys.lock(key)))
-                                    .addSuccess(delete(StoreKeys.lockDelay(key)))
+                                    .addSuccess(TxnParts.delete(StoreKeys.lock(key)))
+                                    .addSuccess(TxnParts.delete(StoreKeys.lockDelay(key)))
                                     .build())
                     : Plan.REFUSED;
         } else if (condition instanceof IfUnchanged expected && expected.modifyIndex() != state.modifyIndex()) {
@@ -82,14 +80,10 @@ public record KeyWrite(ByteString key, ByteString value, long flags, Condition c
         long lease = session.deletesKeys() ? session.lease() : 0;
         TxnRequest.Builder txn = write(state, new KeyInfo(flags, state.keyInfo().lockIndex() + 1), lease)
                 .addCompare(unchanged(StoreKeys.lockDelay(key), null))
-                .addCompare(Compare.newBuilder()
-                        .setKey(StoreKeys.session(session.id()))
-                        .setTarget(Compare.CompareTarget.CREATE)
-                        .setResult(Compare.CompareResult.EQUAL)
-                        .setCreateRevision(session.createIndex()))
-                .addSuccess(put(StoreKeys.lock(key), id, session.lease()));
+                .addCompare(TxnParts.createdAt(StoreKeys.session(session.id()), session.createIndex()))
+                .addSuccess(TxnParts.put(StoreKeys.lock(key), id, session.lease()));
         if (session.lockDelayLease() != 0) {
-            txn.addSuccess(put(StoreKeys.lockDelay(key), id, session.lockDelayLease()));
+            txn.addSuccess(TxnParts.put(StoreKeys.lockDelay(key), id, session.lockDelayLease()));
         }
         return new Plan(true, txn.build());
     }
@@ -99,37 +93,19 @@ public record KeyWrite(ByteString key, ByteString value, long flags, Condition c
         TxnRequest.Builder txn = TxnRequest.newBuilder()
                 .addCompare(unchanged(StoreKeys.info(key), state.info()))
                 .addCompare(unchanged(StoreKeys.lock(key), state.lock()))
-                .addSuccess(put(StoreKeys.value(key), value, lease));
+                .addSuccess(TxnParts.put(StoreKeys.value(key), value, lease));
         KeyValue info = state.info();
         if (after.equals(KeyInfo.NONE)) {
             if (info != null) {
-                txn.addSuccess(delete(StoreKeys.info(key)));
+                txn.addSuccess(TxnParts.delete(StoreKeys.info(key)));
             }
         } else if (info == null || info.getLease() != lease || !after.equals(state.keyInfo())) {
-            txn.addSuccess(put(StoreKeys.info(key), after.encode(), lease));
+            txn.addSuccess(TxnParts.put(StoreKeys.info(key), after.encode(), lease));
         }
         return txn;
     }
 
     static Compare unchanged(ByteString storeKey, @Nullable KeyValue part) {
-        return Compare.newBuilder()
-                .setKey(storeKey)
-                .setTarget(Compare.CompareTarget.MOD)
-                .setResult(Compare.CompareResult.EQUAL)
-                .setModRevision(KeyState.revisionOf(part))
-                .build();
-    }
-
-    static RequestOp put(ByteString storeKey, ByteString value, long lease) {
-        return RequestOp.newBuilder()
-                .setRequestPut(
-                        PutRequest.newBuilder().setKey(storeKey).setValue(value).setLease(lease))
-                .build();
-    }
-
-    public static RequestOp delete(ByteString storeKey) {
-        return RequestOp.newBuilder()
-                .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(storeKey))
-                .build();
+        return TxnParts.modifiedAt(storeKey, KeyState.revisionOf(part));
     }
 }

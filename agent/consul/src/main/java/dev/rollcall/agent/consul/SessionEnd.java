@@ -3,7 +3,7 @@ package dev.rollcall.agent.consul;
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.storage.api.Compare;
+import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.LeaseTimeToLiveRequest;
 import dev.rollcall.storage.api.LeaseTimeToLiveResponse;
@@ -93,12 +93,8 @@ record SessionEnd(EtcdClient client, Session session) {
             // A transaction of its own, because the lock may have been released meanwhile.
             txn.addSuccess(RequestOp.newBuilder()
                     .setRequestTxn(TxnRequest.newBuilder()
-                            .addCompare(Compare.newBuilder()
-                                    .setKey(prefix.concat(key))
-                                    .setTarget(Compare.CompareTarget.VALUE)
-                                    .setResult(Compare.CompareResult.EQUAL)
-                                    .setValue(id))
-                            .addSuccess(KeyWrite.put(StoreKeys.lockDelay(key), id, lease))));
+                            .addCompare(TxnParts.hasValue(prefix.concat(key), id))
+                            .addSuccess(TxnParts.put(StoreKeys.lockDelay(key), id, lease))));
         }
         return client.call(EtcdMethod.TXN, txn.build(), TxnResponse.parser())
                 .compose(marked -> mark(prefix, locked.subList(count, locked.size()), lease));

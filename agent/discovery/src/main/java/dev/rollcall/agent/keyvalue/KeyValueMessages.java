@@ -2,9 +2,9 @@ package dev.rollcall.agent.keyvalue;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.agent.store.StoreIds;
 import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.storage.api.Compare;
 import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.PutRequest;
@@ -67,11 +67,7 @@ final class KeyValueMessages {
             List<KeyValue.Compare> compares, List<? extends KeyValue.Op> success, List<? extends KeyValue.Op> failure) {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         for (KeyValue.Compare compare : compares) {
-            txn.addCompare(Compare.newBuilder()
-                    .setKey(keyBytes(compare.key()))
-                    .setTarget(Compare.CompareTarget.MOD)
-                    .setResult(Compare.CompareResult.EQUAL)
-                    .setModRevision(compare.modRevision()));
+            txn.addCompare(TxnParts.modifiedAt(keyBytes(compare.key()), compare.modRevision()));
         }
         success.forEach(op -> txn.addSuccess(op(op)));
         failure.forEach(op -> txn.addFailure(op(op)));

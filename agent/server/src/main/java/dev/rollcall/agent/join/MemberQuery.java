@@ -1,6 +1,6 @@
 package dev.rollcall.agent.join;
 
-import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
@@ -28,14 +28,7 @@ public final class MemberQuery {
                 .setUnknownFields(PrivateField.AGENTS.with(1))
                 .build()
                 .toByteArray();
-        return backend.unary(EtcdMethod.MEMBER_LIST, request, CONTEXT).compose(MemberQuery::parse);
-    }
-
-    private static Future<MemberListResponse> parse(byte[] response) {
-        try {
-            return Future.succeededFuture(MemberListResponse.parseFrom(response));
-        } catch (InvalidProtocolBufferException e) {
-            return Future.failedFuture(e);
-        }
+        return backend.unary(EtcdMethod.MEMBER_LIST, request, CONTEXT)
+                .compose(bytes -> Requests.parseResponse(MemberListResponse.parser(), bytes));
     }
 }

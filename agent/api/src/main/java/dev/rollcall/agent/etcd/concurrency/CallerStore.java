@@ -9,22 +9,20 @@ import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.ClientWatchStream;
 import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.agent.client.WatchListener;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.net.GrpcStatus;
-import dev.rollcall.storage.api.Compare;
 import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.DeleteRangeResponse;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.LeaseGrantRequest;
 import dev.rollcall.storage.api.LeaseGrantResponse;
-import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeRequest.SortOrder;
 import dev.rollcall.storage.api.RangeRequest.SortTarget;
 import dev.rollcall.storage.api.RangeResponse;
-import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.api.TxnResponse;
 import io.vertx.core.Future;
@@ -80,9 +78,8 @@ final class CallerStore {
     /** Deletes a key unless it was deleted, and maybe created again, in the meantime. */
     Future<TxnResponse> deleteIfCreatedAt(ByteString key, long revision) {
         return txn(TxnRequest.newBuilder()
-                .addCompare(createdAt(key, revision))
-                .addSuccess(RequestOp.newBuilder()
-                        .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key))));
+                .addCompare(TxnParts.createdAt(key, revision))
+                .addSuccess(TxnParts.delete(key)));
     }
 
     Future<DeleteRangeResponse> delete(ByteString key) {
@@ -165,27 +162,9 @@ final class CallerStore {
     /** Selects the key with a prefix that was created first (ASCEND) or last (DESCEND). */
     static RangeRequest.Builder byCreation(ByteString prefix, SortOrder order) {
         KeyRange keys = KeyRange.prefix(prefix);
-        return RangeRequest.newBuilder()
-                .setKey(keys.start())
-                .setRangeEnd(keys.end())
+        return keys.request()
                 .setSortTarget(SortTarget.CREATE)
                 .setSortOrder(order)
                 .setLimit(1);
-    }
-
-    /** Holds if the key was created at this revision; 0 if it does not exist. */
-    static Compare createdAt(ByteString key, long revision) {
-        return Compare.newBuilder()
-                .setKey(key)
-                .setTarget(Compare.CompareTarget.CREATE)
-                .setCreateRevision(revision)
-                .build();
-    }
-
-    static RequestOp put(ByteString key, ByteString value, long lease) {
-        return RequestOp.newBuilder()
-                .setRequestPut(
-                        PutRequest.newBuilder().setKey(key).setValue(value).setLease(lease))
-                .build();
     }
 }

@@ -7,6 +7,7 @@ import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.CampaignRequest;
 import dev.rollcall.storage.api.CampaignResponse;
@@ -92,16 +93,13 @@ final class QueueCall implements StreamCall {
 
     /** Creates the key, or finds the one that an earlier call with the same lease has created. */
     private Future<TxnResponse> enter() {
-        RequestOp owner = RequestOp.newBuilder()
-                .setRequestRange(
-                        CallerStore.byCreation(prefix, SortOrder.ASCEND).setKeysOnly(true))
-                .build();
+        RequestOp owner =
+                TxnParts.get(CallerStore.byCreation(prefix, SortOrder.ASCEND).setKeysOnly(true));
         return store.txn(TxnRequest.newBuilder()
-                .addCompare(CallerStore.createdAt(key, 0))
-                .addSuccess(CallerStore.put(key, value, lease))
+                .addCompare(TxnParts.createdAt(key, 0))
+                .addSuccess(TxnParts.put(key, value, lease))
                 .addSuccess(owner)
-                .addFailure(RequestOp.newBuilder()
-                        .setRequestRange(RangeRequest.newBuilder().setKey(key)))
+                .addFailure(TxnParts.get(RangeRequest.newBuilder().setKey(key)))
                 .addFailure(owner));
     }
 

@@ -3,6 +3,7 @@ package dev.rollcall.agent.etcd.concurrency;
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.LeaderKey;
@@ -78,8 +79,8 @@ final class ShortCalls {
     static Future<ResponseHeader> proclaim(
             CallerStore store, ByteString key, long created, ByteString value, long lease) {
         return store.txn(TxnRequest.newBuilder()
-                        .addCompare(CallerStore.createdAt(key, created))
-                        .addSuccess(CallerStore.put(key, value, lease)))
+                        .addCompare(TxnParts.createdAt(key, created))
+                        .addSuccess(TxnParts.put(key, value, lease)))
                 .map(response -> {
                     if (!response.getSucceeded()) {
                         throw new EtcdException(GrpcStatus.UNKNOWN, NOT_LEADER);

@@ -1,14 +1,13 @@
 package dev.rollcall.agent.bench.compare;
 
 import dev.rollcall.agent.cli.CommandException;
+import dev.rollcall.net.file.PrivateFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.stream.Stream;
 
 /** Temporary directories for the data and logs of servers, and the location of this program. */
 public final class Directories {
@@ -25,13 +24,8 @@ public final class Directories {
 
     /** Deletes a directory with its contents, if it exists. */
     public static void delete(Path directory) {
-        if (!Files.exists(directory)) {
-            return;
-        }
-        try (Stream<Path> paths = Files.walk(directory)) {
-            for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(path);
-            }
+        try {
+            PrivateFiles.deleteTree(directory);
         } catch (IOException | UncheckedIOException e) {
             throw new CommandException("cannot delete " + directory + ": " + e.getMessage());
         }

@@ -2,6 +2,7 @@ package dev.rollcall.agent.consul.txn;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.agent.consul.KeyState;
 import dev.rollcall.agent.consul.StoreKeys;
 import dev.rollcall.storage.api.DeleteRangeRequest;
@@ -115,20 +116,12 @@ final class Changes {
             }
         }
         for (KeyValue put : puts.values()) {
-            ops.add(RequestOp.newBuilder()
-                    .setRequestPut(PutRequest.newBuilder()
-                            .setKey(put.getKey())
-                            .setValue(put.getValue())
-                            .setLease(put.getLease()))
-                    .build());
+            ops.add(TxnParts.put(put.getKey(), put.getValue(), put.getLease()));
         }
         return ops;
     }
 
     private static RequestOp deletion(ByteString from, ByteString to) {
-        return RequestOp.newBuilder()
-                .setRequestDeleteRange(
-                        DeleteRangeRequest.newBuilder().setKey(from).setRangeEnd(to))
-                .build();
+        return TxnParts.delete(new KeyRange(from, to));
     }
 }

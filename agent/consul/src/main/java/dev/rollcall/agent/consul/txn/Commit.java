@@ -2,6 +2,7 @@ package dev.rollcall.agent.consul.txn;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.storage.api.Compare;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.RequestOp;
@@ -41,14 +42,7 @@ final class Commit {
 
     /** Requires that a key is neither written nor deleted. */
     void unchanged(KeyValue stored) {
-        present.put(
-                stored.getKey(),
-                Compare.newBuilder()
-                        .setKey(stored.getKey())
-                        .setTarget(Compare.CompareTarget.MOD)
-                        .setResult(Compare.CompareResult.EQUAL)
-                        .setModRevision(stored.getModRevision())
-                        .build());
+        present.put(stored.getKey(), TxnParts.modifiedAt(stored.getKey(), stored.getModRevision()));
     }
 
     /** Requires that a key exists. */
@@ -121,17 +115,14 @@ final class Commit {
         List<Compare> compares = new ArrayList<>(present.values());
         for (Set<KeyRange> part : unwritten.values()) {
             for (List<KeyRange> group : groups(List.copyOf(part), size)) {
-                compares.add(Compare.newBuilder()
-                        .setKey(group.get(0).start())
-                        .setRangeEnd(
+                compares.add(TxnParts.unchangedSince(
+                        new KeyRange(
+                                group.get(0).start(),
                                 group.size() == 1
                                         ? group.get(0).end()
                                         : Collections.max(
-                                                group.stream().map(Changes::end).toList(), Changes.ORDER))
-                        .setTarget(Compare.CompareTarget.MOD)
-                        .setResult(Compare.CompareResult.LESS)
-                        .setModRevision(revision + 1)
-                        .build());
+                                                group.stream().map(Changes::end).toList(), Changes.ORDER)),
+                        revision));
             }
         }
         return compares;

@@ -2,6 +2,7 @@ package dev.rollcall.agent.consul.txn;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.agent.consul.KeyState;
 import dev.rollcall.agent.consul.KeyWrite;
 import dev.rollcall.agent.consul.Session;
@@ -185,13 +186,13 @@ final class Evaluation {
     /** The marker is deleted only with a lock. Without one, it stands for a lock-delay that is running. */
     private @Nullable String delete(ByteString key, KeyState state) {
         used.add(key);
-        changes.apply(KeyWrite.delete(StoreKeys.value(key)));
+        changes.apply(TxnParts.delete(StoreKeys.value(key)));
         if (state.info() != null) {
-            changes.apply(KeyWrite.delete(StoreKeys.info(key)));
+            changes.apply(TxnParts.delete(StoreKeys.info(key)));
         }
         if (state.lock() != null) {
-            changes.apply(KeyWrite.delete(StoreKeys.lock(key)));
-            changes.apply(KeyWrite.delete(StoreKeys.lockDelay(key)));
+            changes.apply(TxnParts.delete(StoreKeys.lock(key)));
+            changes.apply(TxnParts.delete(StoreKeys.lockDelay(key)));
         }
         return null;
     }
@@ -200,7 +201,7 @@ final class Evaluation {
         KeyRange locks = KeyRange.prefix(StoreKeys.lock(prefix));
         commit.unwritten(locks);
         for (ByteString lock : List.copyOf(changes.within(locks).keySet())) {
-            changes.apply(KeyWrite.delete(StoreKeys.lockDelay(StoreKeys.strip(StoreKeys.LOCKS, lock))));
+            changes.apply(TxnParts.delete(StoreKeys.lockDelay(StoreKeys.strip(StoreKeys.LOCKS, lock))));
         }
         Objects.requireNonNull(snapshot.treeDeletions.get(prefix))
                 .getSuccessList()
@@ -231,11 +232,8 @@ final class Evaluation {
         // A key that is written without a condition can have got another CreateIndex meanwhile.
         List<RequestOp> reads = written.stream()
                 .filter(key -> !compared.contains(key))
-                .map(key -> RequestOp.newBuilder()
-                        .setRequestRange(RangeRequest.newBuilder()
-                                .setKey(StoreKeys.value(key))
-                                .setKeysOnly(true))
-                        .build())
+                .map(key -> TxnParts.get(
+                        RangeRequest.newBuilder().setKey(StoreKeys.value(key)).setKeysOnly(true)))
                 .toList();
         return commit.build(reads, changes.operations());
     }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.agent.consul.KeyOperations;
 import dev.rollcall.agent.consul.Session;
 import dev.rollcall.agent.consul.Sessions;
@@ -13,7 +14,6 @@ import dev.rollcall.agent.consul.txn.Outcome.Failure;
 import dev.rollcall.registry.port.CompareAndRetry;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.KeyValue;
-import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.ResponseOp;
 import dev.rollcall.storage.api.TxnRequest;
@@ -128,11 +128,7 @@ public final class Transactions {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         for (ByteString part : List.of(StoreKeys.value(prefix), StoreKeys.info(prefix), StoreKeys.lock(prefix))) {
             KeyRange range = KeyRange.prefix(part);
-            txn.addFailure(RequestOp.newBuilder()
-                    .setRequestRange(RangeRequest.newBuilder()
-                            .setKey(range.start())
-                            .setRangeEnd(range.end())
-                            .setSerializable(true)));
+            txn.addFailure(TxnParts.get(range.request().setSerializable(true)));
         }
         return client.call(EtcdMethod.TXN, txn.build(), TxnResponse.parser());
     }
