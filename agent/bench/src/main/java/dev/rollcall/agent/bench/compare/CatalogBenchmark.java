@@ -1,12 +1,9 @@
 package dev.rollcall.agent.bench.compare;
 
-import dev.rollcall.agent.bench.load.Calls;
-import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.channel.GrpcClient;
 import dev.rollcall.agent.cli.CommandException;
-import dev.rollcall.storage.api.PutRequest;
-import dev.rollcall.storage.api.PutResponse;
+import dev.rollcall.registry.model.Instance;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.URI;
@@ -102,26 +99,17 @@ public final class CatalogBenchmark implements AutoCloseable {
     /** Puts instances of the services {@code s0}, {@code s1} and so on. */
     static void register(Cluster agent, int from, int to) throws InterruptedException {
         GrpcChannel channel = agent.connect(0);
-        var unused =
-                Calls.all(to - from, i -> Calls.start(channel, EtcdMethod.PUT, put(from + i), PutResponse.parser()));
+        InstanceRecords.putAll(channel, to - from, i -> instance(from + i));
         channel.close();
     }
 
-    private static PutRequest put(int number) {
+    private static Instance.Builder instance(int number) {
         String service = "s" + number / INSTANCES_PER_SERVICE;
         int index = number % INSTANCES_PER_SERVICE;
-        JsonObject meta = new JsonObject()
-                .put("version", Integer.toString(index % 5))
-                .put("team", "t" + number % 20)
-                .put("host", "h" + number);
-        return InstanceRecords.put(
-                        service,
-                        service + "-i" + index,
-                        InstanceRecords.address(number),
-                        "eu-" + number % ZONES,
-                        List.of("http", "c" + number % COLOURS),
-                        meta)
-                .build();
+        return InstanceRecords.instance(service, service + "-i" + index, number)
+                .zone("eu-" + number % ZONES)
+                .tags(List.of("http", "c" + number % COLOURS))
+                .meta(Map.of("version", Integer.toString(index % 5), "team", "t" + number % 20, "host", "h" + number));
     }
 
     /** Measures the first query, which makes the agent start its index. */

@@ -6,15 +6,9 @@ import io.netty.handler.codec.dns.DnsRecordType;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -62,7 +56,10 @@ public final class DnsBenchmark {
             unbound.start();
             List<Server> servers = List.of(
                     new Server("Rollcall", rollcall, ports.get(2)), new Server("unbound", unbound, ports.get(3)));
-            awaitEndpoints(rollcall, ports.get(0));
+            Datacenter.Agent agent = new Datacenter.Agent(rollcall, ports.get(0), ports.get(2), ports.get(1));
+            for (int i = 1; i <= ENDPOINTS; i++) {
+                agent.await("/resolve?name=orders", "127.0.0." + i);
+            }
             StringBuilder table = new StringBuilder("""
                 | queries in flight | type | | Rollcall | unbound |
                 |---|---|---|---|---|
@@ -165,24 +162,5 @@ public final class DnsBenchmark {
               local-zone: "rollcall." static
             """.formatted(port) + data);
         return List.of(unbound.toString(), "-d", "-c", file.toString());
-    }
-
-    private static void awaitEndpoints(ServerProcess rollcall, int port) throws InterruptedException {
-        HttpRequest request = HttpRequest.newBuilder(URI.create(Ports.url(port) + "/resolve?name=orders"))
-                .build();
-        HttpClient http = HttpClient.newHttpClient();
-        while (true) {
-            rollcall.requireAlive();
-            try {
-                String body = http.send(request, HttpResponse.BodyHandlers.ofString(StandardCharsets.UTF_8))
-                        .body();
-                if (Arrays.stream(body.split("\"data\"")).count() > ENDPOINTS) {
-                    return;
-                }
-            } catch (IOException notYet) {
-                // The port is not open.
-            }
-            Thread.sleep(100);
-        }
     }
 }

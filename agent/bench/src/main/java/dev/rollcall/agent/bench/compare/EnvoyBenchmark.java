@@ -1,12 +1,10 @@
 package dev.rollcall.agent.bench.compare;
 
-import com.google.protobuf.ByteString;
 import dev.rollcall.agent.bench.load.Calls;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.channel.GrpcClient;
 import dev.rollcall.agent.cli.CommandException;
-import dev.rollcall.agent.cli.Commands;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.PutResponse;
 import io.vertx.core.Vertx;
@@ -17,16 +15,12 @@ import io.vertx.core.http.RequestOptions;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.SocketAddress;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -93,20 +87,10 @@ public final class EnvoyBenchmark implements AutoCloseable {
         rows += row("the same by DNS, asked each second", measure(writer, "dns", changes, DNS_REFRESH_MS));
         rows += row("start until ready, one service", starts());
         log.accept("starts with " + services + " services");
-        var unused = Calls.all(
+        InstanceRecords.putAll(
+                writer,
                 services * INSTANCES_PER_SERVICE,
-                i -> Calls.start(
-                        writer,
-                        EtcdMethod.PUT,
-                        InstanceRecords.put(
-                                        "s" + i / INSTANCES_PER_SERVICE,
-                                        "i" + i,
-                                        InstanceRecords.address(i),
-                                        "",
-                                        List.of(),
-                                        new JsonObject())
-                                .build(),
-                        PutResponse.parser()));
+                i -> InstanceRecords.instance("s" + i / INSTANCES_PER_SERVICE, "i" + i, i));
         rows += row(String.format(Locale.ROOT, "start until ready, %,d more", services), starts());
         await(
                 adminPort,
@@ -118,19 +102,13 @@ public final class EnvoyBenchmark implements AutoCloseable {
 
     /** The usual bootstrap, and a cluster that finds the same service by DNS. */
     private void writeConfiguration() {
-        ByteArrayOutputStream printed = new ByteArrayOutputStream();
-        Commands.run(
-                List.of(
-                        "xds",
-                        "bootstrap",
-                        "envoy",
-                        "--endpoints=" + agent.endpoints().get(0),
-                        "--listen=127.0.0.1:" + gatewayPort,
-                        "--admin=127.0.0.1:" + adminPort),
-                Map.of(),
-                new PrintStream(printed, true, StandardCharsets.UTF_8),
-                System.err);
-        JsonObject bootstrap = new JsonObject(printed.toString(StandardCharsets.UTF_8));
+        JsonObject bootstrap = new JsonObject(Product.output(List.of(
+                "xds",
+                "bootstrap",
+                "envoy",
+                "--endpoints=" + agent.endpoints().get(0),
+                "--listen=127.0.0.1:" + gatewayPort,
+                "--admin=127.0.0.1:" + adminPort)));
         bootstrap
                 .getJsonObject("static_resources")
                 .put(
@@ -153,13 +131,9 @@ public final class EnvoyBenchmark implements AutoCloseable {
     /** Gives the only instance of the service the other address, and returns that. */
     private String move(GrpcChannel writer) throws InterruptedException {
         String address = ADDRESSES.get(change++ % ADDRESSES.size());
-        PutRequest.Builder put = InstanceRecords.put("web", "web-1", address, "", List.of(), new JsonObject());
-        JsonObject record = new JsonObject(put.getValue().toStringUtf8()).put("port", servicePort);
-        Calls.call(
-                writer,
-                EtcdMethod.PUT,
-                put.setValue(ByteString.copyFromUtf8(record.encode())).build(),
-                PutResponse.parser());
+        PutRequest put =
+                InstanceRecords.put(InstanceRecords.instance("web", "web-1", 0).address(address, servicePort));
+        Calls.call(writer, EtcdMethod.PUT, put, PutResponse.parser());
         return address;
     }
 

@@ -4,11 +4,13 @@ import com.google.protobuf.ByteString;
 import dev.rollcall.agent.bench.load.Calls;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.channel.GrpcChannel;
+import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.PutResponse;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
-import java.util.List;
+import java.util.Map;
+import java.util.function.IntFunction;
 
 /** Puts of instance records, in the JSON that agents write for the instances that they register. */
 final class InstanceRecords {
@@ -17,41 +19,34 @@ final class InstanceRecords {
 
     private InstanceRecords() {}
 
-    static String key(String service, String id) {
-        return "rollcall/instances/" + service + "/" + id;
+    /** Starts a healthy instance, with a different address for each number. */
+    static Instance.Builder instance(String service, String id, int number) {
+        String address = "10." + (number >> 16) + "." + (number >> 8 & 0xFF) + "." + (number & 0xFF);
+        return Instance.builder(service, id, new AgentIdentity("bench", 1))
+                .address(address, 8_080)
+                .ttlSeconds(60);
     }
 
-    /** A healthy instance. */
-    static PutRequest.Builder put(
-            String service, String id, String address, String zone, List<String> tags, JsonObject meta) {
-        JsonObject record = new JsonObject()
-                .put("service", service)
-                .put("id", id)
-                .put("address", address)
-                .put("port", 8_080)
-                .put("status", "passing")
-                .put("zone", zone)
-                .put("tags", new JsonArray(tags))
-                .put("meta", meta)
-                .put("weight", 100)
-                .put("ttl", 60)
-                .put("agent", new JsonObject().put("id", "bench").put("epoch", 1));
+    static PutRequest put(Instance.Builder builder) {
+        Instance instance = builder.build();
         return PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8(key(service, id)))
-                .setValue(ByteString.copyFromUtf8(record.encode()));
+                .setKey(ByteString.copyFromUtf8(InstanceRecord.instanceKey(instance.service(), instance.id())))
+                .setValue(
+                        ByteString.copyFromUtf8(InstanceRecord.encode(instance).encode()))
+                .build();
+    }
+
+    static void putAll(GrpcChannel writer, int count, IntFunction<Instance.Builder> instances)
+            throws InterruptedException {
+        var unused = Calls.all(
+                count, i -> Calls.start(writer, EtcdMethod.PUT, put(instances.apply(i)), PutResponse.parser()));
     }
 
     /** Writes a change to the only instance of a service, and waits for the response. */
     static void change(GrpcChannel writer, String service, int change) throws InterruptedException {
         // xDS has no metadata, and Consul's API no zone.
         String number = CHANGE + change + "x";
-        PutRequest.Builder put =
-                put(service, service + "-1", "10.0.0.1", number, List.of(), JsonObject.of("change", number));
-        Calls.call(writer, EtcdMethod.PUT, put.build(), PutResponse.parser());
-    }
-
-    /** A different address for each number. */
-    static String address(int number) {
-        return "10." + (number >> 16) + "." + (number >> 8 & 0xFF) + "." + (number & 0xFF);
+        PutRequest put = put(instance(service, service + "-1", 1).zone(number).meta(Map.of("change", number)));
+        Calls.call(writer, EtcdMethod.PUT, put, PutResponse.parser());
     }
 }

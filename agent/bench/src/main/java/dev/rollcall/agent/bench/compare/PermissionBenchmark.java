@@ -3,18 +3,13 @@ package dev.rollcall.agent.bench.compare;
 import dev.rollcall.agent.bench.load.DnsLoad;
 import dev.rollcall.agent.bench.load.HttpLoad;
 import dev.rollcall.agent.cli.CommandException;
-import dev.rollcall.agent.cli.Commands;
 import io.netty.handler.codec.dns.DnsRecordType;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.UUID;
 
 /** Compares the lookups of two client agents of a cluster with authentication, of which one requires read permission. */
@@ -102,11 +97,6 @@ public final class PermissionBenchmark {
         line.addAll(List.of(
                 "--directory=" + passwords,
                 "--endpoints=127.0.0.1:" + agents.server().httpPort()));
-        ByteArrayOutputStream output = new ByteArrayOutputStream();
-        PrintStream lines = new PrintStream(output, true, StandardCharsets.UTF_8);
-        if (Commands.run(line, Map.of(), lines, lines) != 0) {
-            throw new CommandException(output.toString(StandardCharsets.UTF_8).strip());
-        }
-        return output.toString(StandardCharsets.UTF_8).strip();
+        return Product.output(line);
     }
 }

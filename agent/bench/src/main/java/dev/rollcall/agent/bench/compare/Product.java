@@ -1,12 +1,16 @@
 package dev.rollcall.agent.bench.compare;
 
 import dev.rollcall.agent.cli.CommandException;
+import dev.rollcall.agent.cli.Commands;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -87,5 +91,14 @@ record Product(String name, List<String> command) {
             throw new CommandException(String.valueOf(e.getMessage()));
         }
         throw new CommandException("'" + String.join(" ", line) + "' failed: is it " + name + "?");
+    }
+
+    /** Runs a command of Rollcall in this process, and returns what it prints. */
+    static String output(List<String> line) {
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        if (Commands.run(line, Map.of(), new PrintStream(output, true, StandardCharsets.UTF_8), System.err) != 0) {
+            throw new CommandException("rollcall " + line.get(0) + " has failed");
+        }
+        return output.toString(StandardCharsets.UTF_8).strip();
     }
 }

@@ -7,11 +7,11 @@ import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.storage.api.LeaseGrantRequest;
 import dev.rollcall.storage.api.LeaseGrantResponse;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.PutResponse;
-import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -124,7 +124,7 @@ final class RegistrationBenchmark implements Benchmark {
 
     private static long untilWatch(GrpcChannel watcher, GrpcChannel writer, String service)
             throws InterruptedException {
-        ByteString key = ByteString.copyFromUtf8(InstanceRecords.key(service, ID));
+        ByteString key = ByteString.copyFromUtf8(InstanceRecord.instanceKey(service, ID));
         CompletableFuture<Long> seenNanos = new CompletableFuture<>();
         try (WatchCall watch =
                 new WatchCall(watcher, key, ByteString.EMPTY, event -> seenNanos.complete(System.nanoTime()))) {
@@ -170,7 +170,7 @@ final class RegistrationBenchmark implements Benchmark {
     }
 
     private static PutRequest.Builder record(String service) {
-        return InstanceRecords.put(service, ID, "127.0.0.1", "", List.of(), new JsonObject());
+        return InstanceRecords.put(InstanceRecords.instance(service, ID, 1)).toBuilder();
     }
 
     private static CompletableFuture<PutResponse> register(GrpcChannel writer, PutRequest.Builder put)

@@ -1,14 +1,10 @@
 package dev.rollcall.agent.bench.compare;
 
-import dev.rollcall.agent.bench.load.Calls;
-import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.channel.GrpcClient;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.storage.api.PutRequest;
-import dev.rollcall.storage.api.PutResponse;
-import io.vertx.core.json.JsonObject;
+import dev.rollcall.registry.model.Instance;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -17,6 +13,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -51,7 +48,7 @@ public final class SubscriberBenchmark implements AutoCloseable {
         InstanceRecords.change(writer, WATCHED, 0);
         double emptyHeap = liveHeapBytes();
         log.accept("registering " + instances + " instances");
-        var unused = Calls.all(instances, i -> Calls.start(writer, EtcdMethod.PUT, instance(i), PutResponse.parser()));
+        InstanceRecords.putAll(writer, instances, SubscriberBenchmark::instance);
         double perInstance = (liveHeapBytes() - emptyHeap) / instances;
         Endpoint endpoint = agent.endpoints().get(0);
         StringBuilder rows = new StringBuilder("""
@@ -122,16 +119,12 @@ public final class SubscriberBenchmark implements AutoCloseable {
         return new Result(ms, usedUs / changes);
     }
 
-    private static PutRequest instance(int number) {
+    private static Instance.Builder instance(int number) {
         String service = "s" + number / INSTANCES_PER_SERVICE;
-        return InstanceRecords.put(
-                        service,
-                        service + "-i" + number % INSTANCES_PER_SERVICE,
-                        InstanceRecords.address(number),
-                        "eu-" + number % 4,
-                        List.of("http"),
-                        new JsonObject().put("version", "1"))
-                .build();
+        return InstanceRecords.instance(service, service + "-i" + number % INSTANCES_PER_SERVICE, number)
+                .zone("eu-" + number % 4)
+                .tags(List.of("http"))
+                .meta(Map.of("version", "1"));
     }
 
     /** Runs a full garbage collection in the agent and returns the size of the live objects. */
