@@ -7,8 +7,8 @@ import com.google.protobuf.WireFormat;
 import dev.rollcall.agent.xds.XdsProto.DiscoveryRequest;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.net.text.Labels;
-import dev.rollcall.registry.model.DnsLabel;
 import java.io.IOException;
+import java.util.regex.Pattern;
 
 /** Reads the requests of xDS clients. */
 final class Requests {
@@ -16,6 +16,7 @@ final class Requests {
     static final int MAX_NAMES = 20_000;
 
     static final int MAX_NAME_LENGTH = 512;
+    private static final Pattern PORT = Pattern.compile("(?<=.):\\d{1,5}$");
 
     /** Envoy's node has 60 KB of fields that are of no use here. */
     private static final Parser<DiscoveryRequest> PARSER = DiscardUnknownFieldsParser.wrap(DiscoveryRequest.parser());
@@ -74,8 +75,8 @@ final class Requests {
         }
     }
 
-    /** Returns the service of a resource. gRPC asks for its target, which may have a port. Consul's names of services work too. */
+    /** Returns the service of a resource. gRPC asks for its target, which may have a port. */
     static String service(String name) {
-        return DnsLabel.isLegal(name) ? name : Labels.of(name.replaceFirst("(?<=.):\\d{1,5}$", ""));
+        return Labels.of(PORT.matcher(name).replaceFirst(""));
     }
 }

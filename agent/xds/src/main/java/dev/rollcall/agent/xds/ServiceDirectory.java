@@ -1,6 +1,7 @@
 package dev.rollcall.agent.xds;
 
 import dev.rollcall.agent.catalog.Catalog;
+import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.Subscription;
 import io.vertx.core.Vertx;
@@ -8,11 +9,13 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,6 +31,8 @@ final class ServiceDirectory {
 
     /** The pause after reading all services, in multiples of its duration. */
     private static final long PAUSE_FACTOR = 10;
+    /** A registered name is a cluster if a Host header can have it. Others could be read as the wildcard, or as having a port. */
+    private static final Pattern HOST = Pattern.compile("[\\w.-]{1,253}");
 
     private final Vertx vertx;
     private final Catalog catalog;
@@ -50,7 +55,7 @@ final class ServiceDirectory {
         this.lingerMs = lingerMs;
     }
 
-    /** Returns the same object until it changes; null before the first list. */
+    /** Returns labels and registered names, as the same object until they change; null before the first list. */
     @Nullable
     Map<String, Protocol> services() {
         return services;
@@ -82,9 +87,10 @@ final class ServiceDirectory {
         busy = true;
         long startMs = nowMs();
         Map<String, Protocol.Votes> votes = new HashMap<>();
-        catalog.forEach(page -> count(page, votes)).onComplete(read -> {
+        Map<String, String> names = new TreeMap<>();
+        catalog.forEach(page -> count(page, votes, names)).onComplete(read -> {
             if (read.succeeded() && !listeners.isEmpty()) {
-                replace(votes);
+                replace(votes, names);
             } else if (read.failed() && !failing) {
                 LOG.warn(
                         "xds: cannot list the services, clients keep their clusters: {}",
@@ -101,21 +107,32 @@ final class ServiceDirectory {
         });
     }
 
-    private void count(List<ServiceView> page, Map<String, Protocol.Votes> votes) {
+    private void count(List<ServiceView> page, Map<String, Protocol.Votes> votes, Map<String, String> names) {
         for (ServiceView view : page) {
             if (!view.instances().isEmpty() && votes.size() <= maxServices) {
                 votes.computeIfAbsent(view.name(), name -> new Protocol.Votes()).add(view.instances());
+                String name = view.registeredName();
+                if (!name.equals(view.name()) && HOST.matcher(name).matches()) {
+                    names.putIfAbsent(view.name(), name);
+                }
             }
         }
     }
 
-    private void replace(Map<String, Protocol.Votes> votes) {
+    private void replace(Map<String, Protocol.Votes> votes, Map<String, String> names) {
         Map<String, Protocol> next = new TreeMap<>();
         votes.forEach((name, counted) -> next.put(name, counted.winner()));
+        names.forEach((label, name) -> {
+            if (next.size() + 2 <= maxServices) {
+                next.put(name, next.get(label));
+                next.put(name.toLowerCase(Locale.ROOT), next.get(label));
+            }
+        });
         long nowMs = nowMs();
-        emptySinceMs.keySet().removeAll(votes.keySet());
+        emptySinceMs.keySet().removeAll(next.keySet());
         Objects.requireNonNullElse(services, Map.<String, Protocol>of()).forEach((name, protocol) -> {
-            if (!votes.containsKey(name)
+            if (!next.containsKey(name)
+                    && !votes.containsKey(Labels.of(name))
                     && next.size() < maxServices
                     && nowMs - emptySinceMs.computeIfAbsent(name, key -> nowMs) < lingerMs) {
                 next.put(name, protocol);

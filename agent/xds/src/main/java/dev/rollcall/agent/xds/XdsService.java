@@ -36,7 +36,7 @@ public final class XdsService implements CallHandler {
     private final AtomicLong bytes = new AtomicLong();
     private final LongAdder responses = new LongAdder();
     private final LongAdder rejections = new LongAdder();
-    private volatile @Nullable Rejection lastRejection;
+    private volatile @Nullable JsonObject lastRejection;
 
     /**
      * @param maxBytes memory of the subscriptions of all streams
@@ -50,8 +50,6 @@ public final class XdsService implements CallHandler {
             return new Limits(maxBytes, RESUME_MS, ServiceDirectory.LINGER_MS);
         }
     }
-
-    private record Rejection(Instant time, String client, String type, String message) {}
 
     public XdsService(Vertx vertx, Lookup lookup, Catalog catalog, Gate gate, Limits limits) {
         this.vertx = vertx;
@@ -106,20 +104,8 @@ public final class XdsService implements CallHandler {
     /** @param detailed whether the reader may see the last rejection, which can quote any service */
     public JsonObject describe(boolean detailed) {
         JsonObject state = new JsonObject().put("streams", streams()).put("rejections", rejections());
-        Rejection last = lastRejection;
-        return last == null || !detailed
-                ? state
-                : state.put(
-                        "lastRejection",
-                        JsonObject.of(
-                                "time",
-                                last.time().toString(),
-                                "client",
-                                last.client(),
-                                "type",
-                                last.type(),
-                                "message",
-                                last.message()));
+        JsonObject last = lastRejection;
+        return last == null || !detailed ? state : state.put("lastRejection", last);
     }
 
     long resumeMs() {
@@ -149,7 +135,8 @@ public final class XdsService implements CallHandler {
 
     void rejected(String client, ResourceType type, String message) {
         String name = type.url().substring(type.url().lastIndexOf('.') + 1);
-        lastRejection = new Rejection(Instant.now(), client, name, message);
+        lastRejection =
+                JsonObject.of("time", Instant.now().toString(), "client", client, "type", name, "message", message);
         rejections.increment();
         LOG.warn("xds: client {} rejected a {} and keeps its last one (NACK): {}", client, name, message);
     }

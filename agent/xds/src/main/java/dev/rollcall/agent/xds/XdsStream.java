@@ -11,7 +11,9 @@ import dev.rollcall.agent.xds.XdsProto.DiscoveryRequest;
 import dev.rollcall.agent.xds.XdsProto.DiscoveryResponse;
 import dev.rollcall.agent.xds.XdsProto.Node;
 import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.net.text.Labels;
 import dev.rollcall.net.text.PlainText;
+import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -24,6 +26,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +50,32 @@ final class XdsStream implements CallListener {
     /** Memory of a service in the lists of all clusters that a stream has read and sent. */
     static final int CLUSTER_BYTES = 200;
 
+    private static final AtomicLong IDS = new AtomicLong();
+
+    private enum State {
+        /** The first check of permissions has not succeeded, so nothing is sent. */
+        UNIDENTIFIED,
+        IDLE,
+        /** Exactly one call of {@link #send} waits for the connection. */
+        SENDING,
+        CLOSED
+    }
+
+    /** At most one check of permissions is in flight. It is outdated if names were added since it began. */
+    private enum Check {
+        NONE,
+        RUNNING,
+        OUTDATED
+    }
+
+    /** While it lasts, the client has lists from an earlier stream, which this agent must not empty. A stream resumes once. */
+    private enum Resumption {
+        NONE,
+        LASTING,
+        ENDED
+    }
+
+    private final long streamId = IDS.incrementAndGet();
     private final XdsService xds;
     private final ServerCall call;
     private final CallScope scope;
@@ -75,15 +104,10 @@ final class XdsStream implements CallListener {
     private long reservedBytes;
     private long recheckTimer = -1;
     private long resumeTimer = -1;
-    /** Whether the client has lists from an earlier stream, which this agent must not empty yet. */
-    private boolean resuming;
-
-    private boolean identified;
-    private boolean checking;
-    private boolean checkAgain;
-    private boolean sendScheduled;
-    private boolean warned;
-    private boolean closed;
+    private long unservedRequests;
+    private State state = State.UNIDENTIFIED;
+    private Check check = Check.NONE;
+    private Resumption resumption = Resumption.NONE;
 
     XdsStream(XdsService xds, ServerCall call, CallScope scope, Context context, Feeds feeds) {
         this.xds = xds;
@@ -111,14 +135,23 @@ final class XdsStream implements CallListener {
         // Only the aggregated service needs the type.
         ResourceType type =
                 request.getTypeUrl().isEmpty() ? ResourceType.ASSIGNMENT : ResourceType.of(request.getTypeUrl());
+        if (LOG.isDebugEnabled()) {
+            LOG.debug(
+                    "xds: stream {} of client {}: {} for {} with {} names, nonce '{}'",
+                    streamId,
+                    client,
+                    request.hasErrorDetail() ? "NACK" : "request",
+                    type == null ? text(request.getTypeUrl()) : type,
+                    request.getResourceNamesCount(),
+                    text(request.getResponseNonce()));
+        }
         if (type == null) {
-            if (!warned) {
+            if (unservedRequests++ == 0) {
                 LOG.warn(
                         "xds: client {} gets no {}: only Listener, Cluster and ClusterLoadAssignment of v3 are served",
                         client,
                         text(request.getTypeUrl()));
             }
-            warned = true;
             return;
         }
         // Node.js repeats a rejection when it subscribes to more.
@@ -127,13 +160,10 @@ final class XdsStream implements CallListener {
             xds.rejected(
                     client, type, text(request.getErrorDetail().getMessage().toStringUtf8()));
         }
-        if (resumeTimer < 0
-                && request.getResponseNonce().isEmpty()
-                && !request.getVersionInfo().isEmpty()) {
-            resuming = true;
-            resumeTimer = context.owner().setTimer(xds.resumeMs(), id -> endResuming());
+        if (request.getResponseNonce().isEmpty() && !request.getVersionInfo().isEmpty()) {
+            beginResuming();
         }
-        if (subscribe(type, request.getResourceNamesList()) || !identified) {
+        if (subscribe(type, request.getResourceNamesList()) || state == State.UNIDENTIFIED) {
             checkPermissions();
         }
     }
@@ -213,7 +243,7 @@ final class XdsStream implements CallListener {
     }
 
     private void directoryChanged() {
-        if (closed) {
+        if (state == State.CLOSED) {
             return;
         }
         orRefuse(() -> {
@@ -233,40 +263,50 @@ final class XdsStream implements CallListener {
 
     /** Decides which names the client gets. The earlier decisions hold while the store does not respond. */
     private void checkPermissions() {
-        checkAgain = checking;
-        if (checking || closed) {
+        if (check != Check.NONE || state == State.CLOSED) {
+            check = Check.OUTDATED;
             return;
         }
-        checking = true;
+        check = Check.RUNNING;
         context.owner().cancelTimer(recheckTimer);
         List<Watch> asked = List.copyOf(watches.values());
         Map<String, Protocol> listed = listed();
         scope.readable(() -> Stream.concat(
                                 asked.stream().map(watch -> watch.service),
-                                listed == null ? Stream.empty() : listed.keySet().stream())
+                                listed == null
+                                        ? Stream.empty()
+                                        : listed.keySet().stream().map(Labels::of))
                         .toList())
-                .onComplete(result -> {
-                    checking = false;
-                    if (closed) {
-                        return;
-                    }
-                    if (result.succeeded()) {
-                        orRefuse(() -> permit(asked, listed, result.result()));
-                    } else if (result.cause() instanceof RejectedException refusal
-                            && (refusal.status() != 503 || !identified)) {
-                        call.close(CallScope.status(refusal));
-                        return;
-                    }
-                    if (checkAgain) {
-                        checkPermissions();
-                    } else if (!scope.isOpen()) {
-                        recheckTimer = context.owner().setTimer(RECHECK_MS, id -> checkPermissions());
-                    }
-                });
+                .onComplete(result -> endCheck(asked, listed, result));
+    }
+
+    private void endCheck(
+            List<Watch> asked, @Nullable Map<String, Protocol> listed, AsyncResult<Predicate<String>> result) {
+        Check ended = check;
+        check = Check.NONE;
+        if (state == State.CLOSED) {
+            return;
+        }
+        if (result.succeeded()) {
+            becomeIdleFrom(State.UNIDENTIFIED);
+            orRefuse(() -> permit(asked, listed, result.result()));
+        } else if (result.cause() instanceof RejectedException refusal
+                && (refusal.status() != 503 || state == State.UNIDENTIFIED)) {
+            call.close(CallScope.status(refusal));
+            return;
+        }
+        if (ended == Check.OUTDATED) {
+            checkPermissions();
+        } else if (!scope.isOpen()) {
+            recheckTimer = context.owner().setTimer(RECHECK_MS, id -> checkPermissions());
+        }
+    }
+
+    private void becomeIdleFrom(State expected) {
+        state = state == expected ? State.IDLE : state;
     }
 
     private void permit(List<Watch> asked, @Nullable Map<String, Protocol> listed, Predicate<String> allowed) {
-        identified = true;
         for (Watch watch : asked) {
             boolean permitted = allowed.test(watch.service);
             if (watch.setPermitted(permitted) && !permitted) {
@@ -275,9 +315,9 @@ final class XdsStream implements CallListener {
         }
         if (listed != null && wildcards.contains(ResourceType.CLUSTER)) {
             Map<String, Protocol> some = listed;
-            if (!listed.keySet().stream().allMatch(allowed)) {
+            if (!listed.keySet().stream().map(Labels::of).allMatch(allowed)) {
                 some = new TreeMap<>(listed);
-                some.keySet().removeIf(allowed.negate());
+                some.keySet().removeIf(name -> !allowed.test(Labels.of(name)));
             }
             if (!some.equals(readable)) {
                 unsentLists.add(ResourceType.CLUSTER);
@@ -287,13 +327,20 @@ final class XdsStream implements CallListener {
         sendLater();
     }
 
+    private void beginResuming() {
+        if (resumption == Resumption.NONE) {
+            resumption = Resumption.LASTING;
+            resumeTimer = context.owner().setTimer(xds.resumeMs(), id -> endResuming());
+        }
+    }
+
     /** An agent that has just started may lack its own services, and one without a quorum any others. */
     private void endResuming() {
         if (xds.isStale()) {
             resumeTimer = context.owner().setTimer(RECHECK_MS, id -> endResuming());
             return;
         }
-        resuming = false;
+        resumption = Resumption.ENDED;
         watches.values().stream().filter(watch -> !watch.hadEndpoints).forEach(this::changed);
         sendLater();
     }
@@ -310,17 +357,16 @@ final class XdsStream implements CallListener {
 
     /** Changes that are delivered together share a response. */
     private void sendLater() {
-        if (!sendScheduled && (!unsentAssignments.isEmpty() || !unsentLists.isEmpty())) {
-            sendScheduled = true;
+        if (state == State.IDLE && (!unsentAssignments.isEmpty() || !unsentLists.isEmpty())) {
+            state = State.SENDING;
             context.runOnContext(task -> call.onWritable(this::send));
         }
     }
 
     /** Sends one response. Clusters precede their assignments, which Envoy waits for after each change of a cluster. */
     private void send() {
-        sendScheduled = false;
-        if (!closed
-                && identified
+        becomeIdleFrom(State.SENDING);
+        if (state == State.IDLE
                 && (sendList(ResourceType.CLUSTER) || sendList(ResourceType.LISTENER) || sendAssignments())) {
             sendLater();
         }
@@ -335,7 +381,7 @@ final class XdsStream implements CallListener {
                 .toList();
         boolean known = !wildcards.contains(type)
                 ? byName.stream().anyMatch(Watch::isKnown)
-                : type == ResourceType.LISTENER || (readable != null && !resuming);
+                : type == ResourceType.LISTENER || (readable != null && resumption != Resumption.LASTING);
         if (known) {
             unsentLists.remove(type);
             respond(
@@ -379,7 +425,7 @@ final class XdsStream implements CallListener {
             if (watch.types.contains(ResourceType.ASSIGNMENT) && watch.isKnown()) {
                 ByteString localities = watch.localities(zone);
                 watch.hadEndpoints |= !localities.isEmpty();
-                if (watch.hadEndpoints || !resuming) {
+                if (watch.hadEndpoints || resumption != Resumption.LASTING) {
                     Any assignment = Resources.assignment(watch.name, localities);
                     batch.add(assignment);
                     bytes += assignment.getSerializedSize();
@@ -395,6 +441,12 @@ final class XdsStream implements CallListener {
     private void respond(ResourceType type, List<Any> resources) {
         String number = Long.toString(++responses);
         xds.responded();
+        LOG.debug(
+                "xds: stream {}: response for {} with {} resources, nonce '{}'",
+                streamId,
+                type,
+                resources.size(),
+                number);
         call.send(DiscoveryResponse.newBuilder()
                 .setVersionInfo(number)
                 .setNonce(number)
@@ -410,7 +462,7 @@ final class XdsStream implements CallListener {
 
     @Override
     public void closed(GrpcStatus status) {
-        closed = true;
+        state = State.CLOSED;
         context.owner().cancelTimer(recheckTimer);
         context.owner().cancelTimer(resumeTimer);
         watches.values().forEach(Watch::close);

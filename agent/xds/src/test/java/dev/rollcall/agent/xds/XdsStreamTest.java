@@ -33,10 +33,13 @@ import dev.rollcall.agent.xds.XdsProto.ErrorDetail;
 import dev.rollcall.agent.xds.XdsProto.Listener;
 import dev.rollcall.agent.xds.XdsProto.Node;
 import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.table.EndpointTable;
@@ -239,6 +242,24 @@ class XdsStreamTest {
                 "ASSIGNMENT Web:8080[1]",
                 client.ask(CLUSTER).ask(ASSIGNMENT, "Web:8080").next());
         assertEquals("LISTENER ", new Client().ask(LISTENER).next());
+    }
+
+    @Test
+    void wildcardHasRegisteredNamesThatCanBeHosts() throws Exception {
+        Set<String> clusters = new TreeSet<>(Set.of("Order.API", "order.api", "WEB"));
+        int port = 0;
+        for (String name : List.of("Order.API", "order.api", "WEB", "web:80", "*", "a b")) {
+            put(instance(Labels.of(name), ++port)
+                    .details(InstanceDetails.NONE.withAttributes(ServiceAttributes.NONE.withNames(name, ""))));
+            clusters.add(Labels.of(name));
+        }
+        start(PATIENT);
+        Client client = new Client();
+        assertEquals(
+                "CLUSTER " + String.join(" ", clusters), client.ask(CLUSTER).next());
+        assertEquals(
+                "ASSIGNMENT order.api[1, 2]",
+                client.ask(ASSIGNMENT, "order.api").next());
     }
 
     @Test
