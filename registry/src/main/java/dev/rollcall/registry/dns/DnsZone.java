@@ -26,6 +26,8 @@ public final class DnsZone {
 
     private static final String SERVICE = "service";
     private static final int MAX_ALIASES = 8;
+    /** Maximum number of labels in the name of a service. Each can cost a lookup in the store. */
+    private static final int MAX_NAME_LABELS = 6;
 
     private final String domain;
     private final String serviceSuffix;
@@ -240,22 +242,31 @@ public final class DnsZone {
         if (byProtocol != null && byProtocol != noEndpoints) {
             return byProtocol;
         }
+        int first = last - 1;
         ServiceNames service = services.get(data, name);
-        EndpointGroup group = service == null ? null : service.below(labels.subList(0, last - 1));
+        // A name may have dots. The shortest one wins, so that a service v1.web cannot answer for a tag of web.
+        while (service == null
+                && first > Math.max(0, last - MAX_NAME_LABELS)
+                && !name.startsWith("_")
+                && !isIncomplete(data, name)) {
+            name = labels.get(--first) + "." + name;
+            service = services.get(data, name);
+        }
+        EndpointGroup group = service == null ? null : service.below(labels.subList(0, first));
         return group == null && byProtocol != null ? byProtocol : unlessLeftOut(data, name, group);
     }
 
     /** Resolves {@code _orders._tcp} (RFC 2782). Any other protocol is a tag, as in Consul. */
     private @Nullable EndpointGroup protocolEndpoints(QueryData data, List<String> labels) {
         String protocol = labels.get(labels.size() - 1);
-        if (labels.size() > 2 || !protocol.startsWith("_") || !labels.get(0).startsWith("_")) {
+        if (!protocol.startsWith("_") || !labels.get(0).startsWith("_")) {
             return null;
         }
         boolean tcp = protocol.equals("_tcp");
         if (labels.size() == 1) {
             return tcp || data.hasTag(protocol.substring(1)) ? noEndpoints : null;
         }
-        String name = labels.get(0).substring(1);
+        String name = String.join(".", labels.subList(0, labels.size() - 1)).substring(1);
         ServiceNames service = services.get(data, name);
         EndpointGroup group = null;
         if (service != null) {
@@ -267,7 +278,11 @@ public final class DnsZone {
     /** An incomplete list of a service does not show that a name is missing or has no endpoints. */
     private @Nullable EndpointGroup unlessLeftOut(QueryData data, String label, @Nullable EndpointGroup group) {
         boolean none = group == null || group.isEmpty();
-        return none && data.service(ServiceNamesCache.service(label)).incomplete() ? unknown : group;
+        return none && isIncomplete(data, label) ? unknown : group;
+    }
+
+    private static boolean isIncomplete(QueryData data, String label) {
+        return data.service(ServiceNamesCache.service(label)).incomplete();
     }
 
     private String serverName() {

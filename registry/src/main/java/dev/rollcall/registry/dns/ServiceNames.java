@@ -1,5 +1,6 @@
 package dev.rollcall.registry.dns;
 
+import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.ServiceView;
 import java.util.ArrayList;
@@ -77,8 +78,8 @@ final class ServiceNames {
             return instance;
         }
         String name = String.join(".", labels);
-        EndpointGroup tagged = tag(name);
-        return tagged == null && hasNamesBelow(id, name) ? new EndpointGroup(List.of(), serviceSuffix) : tagged;
+        EndpointGroup named = tag(name) != null ? tag(name) : instance(Labels.of(DnsQuery.unescaped(name)));
+        return named == null && hasNamesBelow(id, name) ? new EndpointGroup(List.of(), serviceSuffix) : named;
     }
 
     /** Whether a name is an empty non-terminal (RFC 8020), such as {@code 2} for the tag {@code v1.2}. */

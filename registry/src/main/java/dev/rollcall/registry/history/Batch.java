@@ -54,6 +54,7 @@ final class Batch {
     void add(InstanceChange change, long timeMs, boolean late) {
         events++;
         textBytes += Footprint.of(change.address(), change.agent(), change.reason(), change.user());
+        textBytes += Footprint.of(change.name(), change.registeredId());
         HistoryEvent event = HistoryEvent.of(nextSequence++, timeMs, late, change);
         HistoryEvent group = frequent.combine(event);
         if (group == null) {

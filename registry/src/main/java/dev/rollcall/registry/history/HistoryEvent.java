@@ -25,26 +25,10 @@ public record HistoryEvent(long sequence, long timeMs, boolean late, int count, 
     }
 
     JsonObject encode() {
+        JsonObject json = change.addTo(JsonObject.of("sequence", sequence, "time", timeMs));
         // Earlier releases drop the rest of a block after a type that they do not know.
-        boolean confirmed = change.type() == EventType.CONFIRMED;
-        JsonObject json = new JsonObject()
-                .put("sequence", sequence)
-                .put("revision", change.revision())
-                .put("time", timeMs)
-                .put("service", change.service())
-                .put("instance", change.instance())
-                .put("address", change.address())
-                .put("event", (confirmed ? EventType.DEREGISTERED : change.type()).text())
-                .put("status", change.status().text())
-                .put("agent", change.agent());
-        if (!change.reason().isEmpty()) {
-            json.put("reason", change.reason());
-        }
-        if (confirmed) {
-            json.put("confirmed", true);
-        }
-        if (!change.user().isEmpty()) {
-            json.put("user", change.user());
+        if (change.type() == EventType.CONFIRMED) {
+            json.put("event", EventType.DEREGISTERED.text()).put("confirmed", true);
         }
         if (late) {
             json.put("late", true);
@@ -75,6 +59,8 @@ public record HistoryEvent(long sequence, long timeMs, boolean late, int count, 
                         Status.parse(json.getString("status")),
                         json.getString("agent", ""),
                         json.getString("reason", ""),
-                        json.getString("user", "")));
+                        json.getString("user", ""),
+                        json.getString("name", ""),
+                        json.getString("registeredId", "")));
     }
 }

@@ -26,7 +26,7 @@ public final class HistoryReader {
      * What to read.
      *
      * @param service null for the latest events of all services
-     * @param instance id of an instance; null for all
+     * @param instance label or registered id of an instance; null for all
      * @param sinceMs time of the oldest event, in milliseconds since 1970
      * @param untilMs time of the newest event
      * @param before reads events with a lower {@link HistoryEvent#sequence}; {@link Long#MAX_VALUE} for the newest
@@ -38,7 +38,9 @@ public final class HistoryReader {
             return event.sequence() < before
                     && event.untilMs() >= sinceMs
                     && event.timeMs() <= untilMs
-                    && (instance == null || instance.equals(event.change().instance()));
+                    && (instance == null
+                            || instance.equalsIgnoreCase(event.change().instance())
+                            || instance.equalsIgnoreCase(event.change().registeredId()));
         }
     }
 

@@ -1,9 +1,9 @@
 package dev.rollcall.registry.history;
 
 import dev.rollcall.net.text.PlainText;
-import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InstanceUsers;
@@ -41,41 +41,41 @@ final class InstanceTracker {
     }
 
     /**
-     * What the store knows about the key of an instance record.
-     *
-     * @param revision revision of the last change
-     * @param lease id of the attached lease, 0 for none
-     */
-    private record KeyVersion(long createRevision, long revision, long lease) {}
-
-    /**
      * The parts of an instance record that events are derived from.
      *
+     * @param state the last change of the record, as if it were its registration
+     * @param lease id of the attached lease, 0 for none
      * @param definition hash of the attributes that are rarely of interest
      */
     private record Known(
-            KeyVersion key,
-            String service,
-            String id,
-            String address,
-            Status status,
-            AgentIdentity agent,
+            InstanceChange state,
+            long createRevision,
+            long lease,
+            long epoch,
             int definition,
-            String reason,
-            InstanceUsers users,
+            String drainUser,
             String overrideReason) {
         static Known of(Pair pair, Instance instance) {
+            InstanceDetails details = instance.details();
             return new Known(
-                    new KeyVersion(pair.createRevision(), pair.modRevision(), pair.lease()),
-                    instance.service(),
-                    instance.id(),
-                    instance.hostPort(),
-                    instance.status(),
-                    instance.agent(),
+                    new InstanceChange(
+                            pair.modRevision(),
+                            instance.service(),
+                            instance.id(),
+                            instance.hostPort(),
+                            EventType.REGISTERED,
+                            instance.status(),
+                            instance.agent().id(),
+                            details.reason(),
+                            details.users().registration(),
+                            details.attributes().name(),
+                            details.attributes().id()),
+                    pair.createRevision(),
+                    pair.lease(),
+                    instance.agent().epoch(),
                     Objects.hash(instance.zone(), instance.weight(), instance.tags(), instance.meta()),
-                    InstanceChange.shortened(instance.details().reason()),
-                    instance.details().users(),
-                    overrideReason(instance.details().override()));
+                    details.users().drain(),
+                    overrideReason(details.override()));
         }
 
         /** Returns why weight or tags were last set; empty if there is no reason. */
@@ -86,30 +86,15 @@ final class InstanceTracker {
                     : InstanceChange.shortened(PlainText.escape(set.leading().reason()));
         }
 
-        InstanceChange change(EventType type, String why) {
-            String user = type == EventType.REGISTERED
-                    ? users.registration()
-                    : type == EventType.DRAINING ? users.drain() : "";
-            return change(type, why, user);
-        }
-
         InstanceChange change(EventType type, String why, String user) {
-            return new InstanceChange(key.revision(), service, id, address, type, status, agent.id(), why, user);
+            return state.with(state.revision(), type, why, user);
         }
 
         InstanceChange removal(long atRevision) {
-            EventType type = EventType.removalAfter(status);
-            String why = type == EventType.EXPIRED ? "the agent did not renew the lease" : "";
-            return new InstanceChange(
-                    atRevision,
-                    service,
-                    id,
-                    address,
-                    type,
-                    status,
-                    agent.id(),
-                    why,
-                    type == EventType.EXPIRED ? "" : users.drain());
+            EventType type = EventType.removalAfter(state.status());
+            return type == EventType.EXPIRED
+                    ? state.with(atRevision, type, "the agent did not renew the lease", "")
+                    : state.with(atRevision, type, "", drainUser);
         }
     }
 
@@ -150,10 +135,7 @@ final class InstanceTracker {
         Pair pair = change.pair();
         if (change.deleted()) {
             Known removed = instances.remove(pair.key());
-            return removed == null
-                    ? unknown(pair)
-                    : observed(
-                            removed.removal(pair.modRevision()), removed.key().lease());
+            return removed == null ? unknown(pair) : observed(removed.removal(pair.modRevision()), removed.lease());
         }
         if (pair.key().startsWith(InstanceRecord.INSTANCES)
                 && pair.key().indexOf('/', InstanceRecord.INSTANCES.length()) < 0) {
@@ -167,7 +149,7 @@ final class InstanceTracker {
         Known before = hasRoomFor(pair) ? instances.put(pair.key(), now) : null;
         if (before == null) {
             boolean isNew = !incomplete || pair.createRevision() == pair.modRevision();
-            return isNew ? observed(now.change(EventType.REGISTERED, now.reason()), 0) : unknown(pair);
+            return isNew ? observed(now.state(), 0) : unknown(pair);
         }
         InstanceChange event = compare(before, now, "new zone, weight, tags or metadata");
         return event == null
@@ -199,7 +181,7 @@ final class InstanceTracker {
         }
         Known now = Known.of(later.orElseThrow(), current);
         InstanceChange event = old == null
-                ? now.change(EventType.REGISTERED, now.reason())
+                ? now.state()
                 : compare(Known.of(earlier.orElseThrow(), old), now, DefinitionChange.describe(old, current));
         return event == null ? null : observed(event, 0);
     }
@@ -214,18 +196,20 @@ final class InstanceTracker {
                 return null;
             }
             String user = json.getValue("user") instanceof String name ? InstanceUsers.truncated(name) : "";
-            return observed(
-                    new InstanceChange(
-                            pair.modRevision(),
-                            service,
-                            "",
-                            "",
-                            EventType.CONFIRMED,
-                            Status.CRITICAL,
-                            "",
-                            "the lost instances are gone",
-                            user),
-                    0);
+            String reason = "the lost instances are gone";
+            InstanceChange change = new InstanceChange(
+                    pair.modRevision(),
+                    service,
+                    "",
+                    "",
+                    EventType.CONFIRMED,
+                    Status.CRITICAL,
+                    "",
+                    reason,
+                    user,
+                    "",
+                    "");
+            return observed(change, 0);
         } catch (DecodeException malformed) {
             return null;
         }
@@ -237,37 +221,29 @@ final class InstanceTracker {
 
     /** @param difference describes the change of the definition, if there is one */
     private static @Nullable InstanceChange compare(Known before, Known now, String difference) {
-        boolean drain = before.status() == Status.DRAINING || now.status() == Status.DRAINING;
-        String drainUser = drain ? now.users().drain() : "";
-        if (before.status() != now.status()) {
-            return now.change(EventType.of(now.status()), now.reason(), drainUser);
+        InstanceChange old = before.state();
+        InstanceChange state = now.state();
+        String drainUser = old.status() == Status.DRAINING || state.status() == Status.DRAINING ? now.drainUser() : "";
+        if (old.status() != state.status()) {
+            return now.change(EventType.of(state.status()), state.reason(), drainUser);
         }
         String also = before.definition() == now.definition() ? "" : "; " + difference;
-        if (!before.agent().id().equals(now.agent().id())) {
-            return now.change(
-                    EventType.CHANGED,
-                    "registered by another agent, before by " + before.agent().id() + also,
-                    now.users().registration());
+        if (!old.agent().equals(state.agent())) {
+            return state.with(EventType.CHANGED, "registered by another agent, before by " + old.agent() + also);
         }
-        if (!before.address().equals(now.address())) {
-            return now.change(
-                    EventType.CHANGED,
-                    "new address, before " + before.address() + also,
-                    now.users().registration());
+        if (!old.address().equals(state.address())) {
+            return state.with(EventType.CHANGED, "new address, before " + old.address() + also);
         }
-        if (before.agent().epoch() != now.agent().epoch()) {
-            return now.change(EventType.CHANGED, "the agent was restarted" + also);
+        if (before.epoch() != now.epoch()) {
+            return now.change(EventType.CHANGED, "the agent was restarted" + also, "");
         }
         if (before.definition() != now.definition()) {
-            String why = !now.reason().isEmpty() && !now.reason().equals(before.reason())
-                    ? now.reason()
+            String why = !state.reason().isEmpty() && !state.reason().equals(old.reason())
+                    ? state.reason()
                     : now.overrideReason().equals(before.overrideReason()) ? "" : now.overrideReason();
-            return now.change(
-                    EventType.CHANGED,
-                    difference + (why.isEmpty() ? "" : ": " + why),
-                    now.users().registration());
+            return state.with(EventType.CHANGED, difference + (why.isEmpty() ? "" : ": " + why));
         }
-        return before.reason().equals(now.reason()) ? null : now.change(EventType.CHANGED, now.reason(), drainUser);
+        return old.reason().equals(state.reason()) ? null : now.change(EventType.CHANGED, state.reason(), drainUser);
     }
 
     /** Whether the instances are certainly the same as at an earlier position. */
@@ -275,7 +251,7 @@ final class InstanceTracker {
         return position.revision() > 0
                 && position.partial() == 0
                 && position.instances() == size()
-                && instances.values().stream().allMatch(known -> known.key().revision() <= position.revision());
+                && instances.values().stream().allMatch(known -> known.state().revision() <= position.revision());
     }
 
     /**
@@ -289,35 +265,26 @@ final class InstanceTracker {
         List<InstanceChange> changes = new ArrayList<>();
         for (Map.Entry<String, Known> entry : instances.entrySet()) {
             Known now = entry.getValue();
+            InstanceChange state = now.state();
             InstanceChange last = recorded.get(entry.getKey());
-            if (now.key().revision() <= position.revision()
-                    || (last != null && last.revision() >= now.key().revision())) {
+            if (state.revision() <= position.revision() || (last != null && last.revision() >= state.revision())) {
                 continue;
             }
-            if (now.key().createRevision() > position.revision()) {
-                changes.add(now.change(EventType.REGISTERED, now.reason()));
-            } else if (last == null || last.status() != now.status()) {
-                changes.add(now.change(EventType.of(now.status()), now.reason()));
-            } else if (!last.address().equals(now.address())
-                    || !last.agent().equals(now.agent().id())) {
-                changes.add(now.change(
-                        EventType.CHANGED,
-                        last.address().equals(now.address())
-                                ? "registered by another agent, before by " + last.agent()
-                                : "new address, before " + last.address()));
+            if (now.createRevision() > position.revision()) {
+                changes.add(state);
+            } else if (last == null || last.status() != state.status()) {
+                String user = state.status() == Status.DRAINING ? now.drainUser() : "";
+                changes.add(now.change(EventType.of(state.status()), state.reason(), user));
+            } else if (!last.address().equals(state.address())) {
+                changes.add(now.change(EventType.CHANGED, "new address, before " + last.address(), ""));
+            } else if (!last.agent().equals(state.agent())) {
+                changes.add(
+                        now.change(EventType.CHANGED, "registered by another agent, before by " + last.agent(), ""));
             }
         }
         recorded.forEach((key, last) -> {
             if (!incomplete && !last.type().isRemoval() && !instances.containsKey(key)) {
-                changes.add(new InstanceChange(
-                        revision,
-                        last.service(),
-                        last.instance(),
-                        last.address(),
-                        EventType.removalAfter(last.status()),
-                        last.status(),
-                        last.agent(),
-                        ""));
+                changes.add(last.with(revision, EventType.removalAfter(last.status()), "", ""));
             }
         });
         changes.sort(Comparator.comparingLong(InstanceChange::revision)

@@ -20,8 +20,8 @@ class HistoryMemoryTest {
         assertNotNull(tracker.apply(put("a", 2, 2)));
         assertNotNull(tracker.apply(put("b", 3, 3)));
         assertEquals(1, tracker.size());
-        InstanceChange earlier =
-                new InstanceChange(3, "orders", "b", "h:1", EventType.REGISTERED, Status.PASSING, "agent", "");
+        InstanceChange earlier = new InstanceChange(
+                3, "orders", "b", "h:1", EventType.REGISTERED, Status.PASSING, "agent", "", "", "", "");
         assertEquals(List.of(), tracker.changesSince(new Position(3, 0, 1, 2), 3, Map.of(earlier.key(), earlier)));
         tracker.apply(new Change(new Pair(Records.key("orders", "a"), "", 0, 4, 0), true));
         assertNull(

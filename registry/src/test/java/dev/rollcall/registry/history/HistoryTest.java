@@ -108,7 +108,9 @@ class HistoryTest {
                             Status.PASSING,
                             text,
                             text,
-                            text.substring(127)),
+                            text.substring(127),
+                            "",
+                            ""),
                     0,
                     false);
         }

@@ -3,6 +3,7 @@ package dev.rollcall.agent.catalog;
 import dev.rollcall.registry.model.Instance;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 
 /** Value of the Hazelcast map. Hazelcast reads the indexed attributes through its getters. */
 public final class IndexedInstance {
@@ -33,8 +34,9 @@ public final class IndexedInstance {
         return instance.service();
     }
 
-    public String getId() {
-        return instance.id();
+    public List<String> getIds() {
+        String registered = instance.registeredId().toLowerCase(Locale.ROOT);
+        return registered.equals(instance.id()) ? List.of(registered) : List.of(instance.id(), registered);
     }
 
     public String getAddress() {

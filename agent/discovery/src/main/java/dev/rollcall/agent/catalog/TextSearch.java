@@ -65,6 +65,8 @@ public final class TextSearch {
                 " ",
                 instance.service(),
                 instance.id(),
+                instance.registeredName(),
+                instance.registeredId(),
                 instance.address() + ":" + instance.port(),
                 instance.zone(),
                 instance.agent().id()));

@@ -89,6 +89,11 @@ class SurfaceIT {
         for (String line : read(release, "responses.txt")) {
             String[] parts = line.split(SEPARATOR, 2);
             Set<String> fields = responses.get(parts[0]);
+            // The releases refuse a name that is no DNS label, which this build looks up.
+            if (parts[0].endsWith("/v1/services/Bad_Name 400")
+                    && responses.containsKey(parts[0].replace("400", "200"))) {
+                continue;
+            }
             if (fields == null) {
                 missing.add(parts[0]);
                 continue;

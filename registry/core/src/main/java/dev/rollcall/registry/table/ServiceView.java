@@ -39,6 +39,16 @@ public record ServiceView(String name, long index, List<Instance> instances, Lis
                 suspects);
     }
 
+    /** Returns the name as the first instance that has one has registered it; otherwise the label, {@link #name}. */
+    public String registeredName() {
+        for (Instance instance : instances) {
+            if (!instance.registeredName().equals(name)) {
+                return instance.registeredName();
+            }
+        }
+        return name;
+    }
+
     /** Whether instances are listed that have lost their registration; see {@link Status#SUSPECT}. */
     public boolean isProtected() {
         return suspects > 0;

@@ -3,7 +3,6 @@ package dev.rollcall.agent.catalog.filter;
 import com.google.re2j.Pattern;
 import dev.rollcall.registry.model.Instance;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Syntax tree of a filter. Negated operators ({@code !=}, {@code not in}, ..) are a {@link Not} around the plain
@@ -56,7 +55,7 @@ public sealed interface Expression {
         @Override
         public boolean test(Instance instance, Runnable checkpoint) {
             checkpoint.run();
-            return value.equals(selector.text(instance));
+            return selector.hasText(instance, selector.field() == Field.ID ? value::equalsIgnoreCase : value::equals);
         }
     }
 
@@ -77,10 +76,7 @@ public sealed interface Expression {
             return switch (selector.kind()) {
                 case LIST -> instance.tags().contains(value);
                 case MAP -> instance.meta().containsKey(value);
-                default -> {
-                    @Nullable String text = selector.text(instance);
-                    yield text != null && text.contains(value);
-                }
+                default -> selector.hasText(instance, text -> text.contains(value));
             };
         }
     }
@@ -90,9 +86,10 @@ public sealed interface Expression {
         @Override
         public boolean test(Instance instance, Runnable checkpoint) {
             checkpoint.run();
-            @Nullable String text = selector.text(instance);
-            return text != null
-                    && pattern.matcher(InterruptibleText.of(text, checkpoint)).find();
+            return selector.hasText(
+                    instance,
+                    text -> pattern.matcher(InterruptibleText.of(text, checkpoint))
+                            .find());
         }
     }
 
@@ -104,10 +101,7 @@ public sealed interface Expression {
             return switch (selector.kind()) {
                 case LIST -> instance.tags().isEmpty();
                 case MAP -> instance.meta().isEmpty();
-                default -> {
-                    @Nullable String text = selector.text(instance);
-                    yield text == null || text.isEmpty();
-                }
+                default -> !selector.hasText(instance, text -> !text.isEmpty());
             };
         }
     }

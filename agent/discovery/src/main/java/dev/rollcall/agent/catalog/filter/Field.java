@@ -2,23 +2,27 @@ package dev.rollcall.agent.catalog.filter;
 
 import dev.rollcall.registry.model.Instance;
 import java.util.Arrays;
+import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Fields of an instance record that a filter can test, named as in its JSON. */
 public enum Field {
-    SERVICE("service", Kind.TEXT),
-    ID("id", Kind.TEXT),
-    ADDRESS("address", Kind.TEXT),
-    PORT("port", Kind.NUMBER),
-    STATUS("status", Kind.TEXT),
-    ZONE("zone", Kind.TEXT),
-    TAGS("tags", Kind.LIST),
-    META("meta", Kind.MAP),
-    WEIGHT("weight", Kind.NUMBER),
-    TTL("ttl", Kind.NUMBER),
-    AGENT_ID("agent.id", Kind.TEXT),
-    AGENT_EPOCH("agent.epoch", Kind.NUMBER);
+    SERVICE("service", Kind.TEXT, Instance::service),
+    ID("id", Kind.TEXT, Instance::id),
+    ADDRESS("address", Kind.TEXT, Instance::address),
+    PORT("port", Kind.NUMBER, Instance::port),
+    STATUS("status", Kind.TEXT, instance -> instance.status().text()),
+    ZONE("zone", Kind.TEXT, Instance::zone),
+    TAGS("tags", Kind.LIST, Instance::tags),
+    META("meta", Kind.MAP, Instance::meta),
+    WEIGHT("weight", Kind.NUMBER, Instance::weight),
+    TTL("ttl", Kind.NUMBER, Instance::ttlSeconds),
+    AGENT_ID("agent.id", Kind.TEXT, instance -> instance.agent().id()),
+    AGENT_EPOCH("agent.epoch", Kind.NUMBER, instance -> instance.agent().epoch());
+
+    private static final Map<String, Field> SYNONYMS = Map.of("name", SERVICE, "registeredId", ID);
 
     /** Type of a field, which determines the valid operators. */
     enum Kind {
@@ -39,9 +43,13 @@ public enum Field {
     final String path;
     final Kind kind;
 
-    Field(String path, Kind kind) {
+    @SuppressWarnings("ImmutableEnumChecker") // the functions have no state
+    private final Function<Instance, Object> value;
+
+    Field(String path, Kind kind, Function<Instance, Object> value) {
         this.path = path;
         this.kind = kind;
+        this.value = value;
     }
 
     static @Nullable Field named(String path) {
@@ -50,7 +58,7 @@ public enum Field {
                 return field;
             }
         }
-        return null;
+        return SYNONYMS.get(path);
     }
 
     /** Returns all names, for error messages. */
@@ -60,25 +68,11 @@ public enum Field {
 
     /** Returns the value of a {@link Kind#TEXT} field. */
     String text(Instance instance) {
-        return switch (this) {
-            case SERVICE -> instance.service();
-            case ID -> instance.id();
-            case ADDRESS -> instance.address();
-            case STATUS -> instance.status().text();
-            case ZONE -> instance.zone();
-            case AGENT_ID -> instance.agent().id();
-            default -> throw new IllegalStateException(path + " is not text");
-        };
+        return (String) value.apply(instance);
     }
 
     /** Returns the value of a {@link Kind#NUMBER} field. */
     long number(Instance instance) {
-        return switch (this) {
-            case PORT -> instance.port();
-            case WEIGHT -> instance.weight();
-            case TTL -> instance.ttlSeconds();
-            case AGENT_EPOCH -> instance.agent().epoch();
-            default -> throw new IllegalStateException(path + " is not a number");
-        };
+        return ((Number) value.apply(instance)).longValue();
     }
 }

@@ -2,6 +2,7 @@ package dev.rollcall.agent.catalog.filter;
 
 import com.google.re2j.Pattern;
 import dev.rollcall.agent.catalog.filter.Field.Kind;
+import dev.rollcall.net.text.Labels;
 import java.util.List;
 
 /** Fields of instance records, as {@link Expression}s. */
@@ -46,7 +47,7 @@ final class InstanceFields implements FilterFields<Selector, Expression> {
     @Override
     public Expression equal(Selector selector, String value, int position) {
         if (selector.kind() == Kind.TEXT) {
-            return new Expression.TextEqual(selector, value);
+            return new Expression.TextEqual(selector, selector.field() == Field.SERVICE ? Labels.of(value) : value);
         }
         try {
             return new Expression.NumberEqual(selector.field(), Long.parseLong(value));

@@ -2,6 +2,7 @@ package dev.rollcall.agent.catalog.filter;
 
 import dev.rollcall.agent.catalog.filter.Field.Kind;
 import dev.rollcall.registry.model.Instance;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,10 +15,15 @@ public record Selector(Field field, @Nullable String key) {
         return key == null ? field.kind : Kind.TEXT;
     }
 
-    /** Returns the selected text; null if the instance does not have the key. */
-    @Nullable
-    String text(Instance instance) {
-        return key == null ? field.text(instance) : instance.meta().get(key);
+    /** Whether the selected text exists and passes a test. Service and id have two texts: the label and the registered one. */
+    boolean hasText(Instance instance, Predicate<String> test) {
+        String text = key == null ? field.text(instance) : instance.meta().get(key);
+        String registered = switch (field) {
+            case SERVICE -> instance.registeredName();
+            case ID -> instance.registeredId();
+            default -> text;
+        };
+        return text != null && (test.test(text) || (!text.equals(registered) && test.test(registered)));
     }
 
     /** Returns the selector in filter syntax. */

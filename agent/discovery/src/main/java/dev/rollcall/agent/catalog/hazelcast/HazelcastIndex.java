@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 public final class HazelcastIndex implements InstanceIndex {
     private static final String MAP = "instances";
     private static final List<String> HASHED =
-            List.of("service", "id", "address", "status", "zone", "tags[any]", "meta[any]");
+            List.of("service", "ids[any]", "address", "status", "zone", "tags[any]", "meta[any]");
     private static final int BATCH = 200;
     private static final AtomicInteger STARTED = new AtomicInteger();
 

@@ -6,6 +6,7 @@ import dev.rollcall.agent.catalog.IndexedInstance;
 import dev.rollcall.agent.catalog.filter.Expression;
 import dev.rollcall.agent.catalog.filter.Field;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -56,7 +57,7 @@ final class IndexPredicates {
             String key = equal.selector().key();
             return switch (equal.selector().field()) {
                 case SERVICE -> Predicates.equal("service", equal.value());
-                case ID -> Predicates.equal("id", equal.value());
+                case ID -> Predicates.equal("ids[any]", equal.value().toLowerCase(Locale.ROOT));
                 case ADDRESS -> Predicates.equal("address", equal.value());
                 case STATUS -> Predicates.equal("status", equal.value());
                 case ZONE -> Predicates.equal("zone", equal.value());

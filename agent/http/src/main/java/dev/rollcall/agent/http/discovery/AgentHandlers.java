@@ -9,7 +9,7 @@ import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.Parameters;
 import dev.rollcall.agent.http.Problem;
-import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.local.DrainCancelledException;
 import dev.rollcall.registry.local.Handover;
@@ -18,13 +18,11 @@ import dev.rollcall.registry.local.UnknownServiceException;
 import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /** Handlers for the local services of this agent: status, draining and handover. */
 final class AgentHandlers {
     static final int MAX_BODY_BYTES = 16 * 1024;
-    private static final Set<String> DRAIN_FIELDS = Set.of("service", "undo", "untilRestart");
+    private static final List<String> DRAIN_FIELDS = List.of("service", "undo", "untilRestart");
     private static final List<String> HANDOVER_FIELDS = List.of("for", "undo");
 
     private final LocalServices services;
@@ -76,10 +74,14 @@ final class AgentHandlers {
     }
 
     void drain(RoutingContext context, Buffer received) {
-        JsonObject body = parse(received);
+        RequestBody body = RequestBody.parse(received.length() == 0 ? Buffer.buffer("{}") : received, DRAIN_FIELDS);
+        if (DRAIN_FIELDS.stream().anyMatch(body::isNull)) {
+            throw RequestBody.invalid("a field is null: give it a value, or leave it out");
+        }
         boolean wait = Parameters.exactFlag(context, "wait");
-        String service = body.getString("service");
-        boolean undo = body.getBoolean("undo", false);
+        String service = body.has("service") ? Labels.of(body.text("service")) : null;
+        boolean undo = body.flag("undo");
+        boolean untilRestart = body.flag("untilRestart");
         Permit permit = Permit.of(context);
         LocalServices requested = services.as(permit.user());
         Future<List<String>> affected = service != null
@@ -89,7 +91,7 @@ final class AgentHandlers {
             if (undo) {
                 return requested.undrain(name);
             }
-            if (body.getBoolean("untilRestart", false)) {
+            if (untilRestart) {
                 return requested.drainUntilRestart(name, wait);
             }
             return wait ? requested.drainAndWait(name) : requested.drain(name);
@@ -128,29 +130,6 @@ final class AgentHandlers {
                             : services.handover().announce(time).map(until -> result.put("until", until.toString()));
                 })
                 .onComplete(result -> DiscoveryRoutes.json(context, result), context::fail);
-    }
-
-    /**
-     * Parses the body of a drain request. Unknown fields are rejected, so that a misspelt "service" does not drain all.
-     */
-    private static JsonObject parse(Buffer body) {
-        if (body.length() == 0) {
-            return new JsonObject();
-        }
-        try {
-            JsonObject json = new JsonObject(body);
-            boolean typed = (!json.containsKey("service") || json.getValue("service") instanceof String)
-                    && (!json.containsKey("undo") || json.getValue("undo") instanceof Boolean)
-                    && (!json.containsKey("untilRestart") || json.getValue("untilRestart") instanceof Boolean);
-            if (typed && DRAIN_FIELDS.containsAll(json.fieldNames())) {
-                return json;
-            }
-        } catch (DecodeException malformed) {
-            // Handled by the error response below.
-        }
-        throw new RejectedException(
-                400,
-                "invalid body: send {\"service\":\"orders\"}, {\"undo\":true}, {\"untilRestart\":true}, several of these, or nothing");
     }
 
     private static void sendError(RoutingContext context, Throwable cause) {

@@ -11,7 +11,6 @@ import dev.rollcall.registry.agents.AgentList.Entry;
 import dev.rollcall.registry.agents.AgentList.Listing;
 import dev.rollcall.registry.agents.AgentRecord;
 import dev.rollcall.registry.local.Presence;
-import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.NodeState;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -68,10 +67,7 @@ public final class AgentListRoutes {
     public void mountOn(Router router) {
         DiscoveryRoutes.get(router, gate, "/v1/agents", context -> list(context, null));
         DiscoveryRoutes.get(router, gate, "/v1/services/:name/consumers", context -> {
-            String name = context.pathParam("name");
-            if (!DnsLabel.isLegal(name)) {
-                throw new RejectedException(400, "'" + name + "' is not a service name");
-            }
+            String name = DiscoveryRoutes.serviceOf(context);
             ReadScope.of(context)
                     .require(name)
                     .map(permitted -> {

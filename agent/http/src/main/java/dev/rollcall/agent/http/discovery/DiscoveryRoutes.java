@@ -19,12 +19,13 @@ import dev.rollcall.agent.http.RequestFailures;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.dns.DnsAnswer;
 import dev.rollcall.registry.dns.DnsResolver;
 import dev.rollcall.registry.dns.DnsZone;
-import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import io.netty.handler.codec.dns.DnsRecordType;
@@ -46,7 +47,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Routes of the discovery API: {@code /v1/services} and {@code /v1/services/{name}} (JSON or event stream), {@code
@@ -297,14 +297,17 @@ public final class DiscoveryRoutes {
         return list.succeeded() && list.result().incomplete();
     }
 
-    private void service(RoutingContext context) {
+    /** Returns the label of the service in the path, which lookups and permissions use. Consul's clients can register any text. */
+    static String serviceOf(RoutingContext context) {
         String name = context.pathParam("name");
-        if (!DnsLabel.isLegal(name)) {
-            throw new RejectedException(
-                    400,
-                    "'" + name + "' is not a service name: use 1 to 63 of a-z, 0-9 and '-', "
-                            + "not starting or ending with '-'");
+        if (name.length() > Labels.MAX_NAME_LENGTH) {
+            throw new RejectedException(400, "a service name has at most " + Labels.MAX_NAME_LENGTH + " characters");
         }
+        return Labels.of(name);
+    }
+
+    private void service(RoutingContext context) {
+        String name = serviceOf(context);
         boolean all = Parameters.exactFlag(context, "all");
         if (isStream(context)) {
             ReadScope.of(context)
@@ -368,12 +371,7 @@ public final class DiscoveryRoutes {
             throw new RejectedException(
                     400, "the parameter name is required, with at most 255 characters: /resolve?name=orders&type=SRV");
         }
-        String typeName = context.request().getParam("type", "A");
-        DnsRecordType type = type(typeName);
-        if (type == null) {
-            throw new RejectedException(
-                    400, "type '" + typeName + "' is not supported: use A, AAAA, SRV, TXT, PTR, NS or SOA");
-        }
+        DnsRecordType type = type(context.request().getParam("type", "A"));
         if (lookup.version() == null) {
             throw new Lookup.NotLoadedException();
         }
@@ -396,15 +394,15 @@ public final class DiscoveryRoutes {
                         }));
     }
 
-    /** Returns a record type by name or number; null if it is not supported. */
-    private static @Nullable DnsRecordType type(String text) {
+    /** Returns a record type by name or number. */
+    private static DnsRecordType type(String text) {
         for (DnsRecordType type : TYPES) {
             if (type.name().equalsIgnoreCase(text)
                     || Integer.toString(type.intValue()).equals(text)) {
                 return type;
             }
         }
-        return null;
+        throw new RejectedException(400, "type '" + text + "' is not supported: use A, AAAA, SRV, TXT, PTR, NS or SOA");
     }
 
     private HttpServerResponse head(RoutingContext context) {
@@ -423,7 +421,9 @@ public final class DiscoveryRoutes {
     }
 
     private static void fail(RoutingContext context) {
-        if (!QueryFailures.respond(context, Problem::send)) {
+        if (context.failure() instanceof InvalidServiceException invalid) {
+            Problem.send(context, 400, String.valueOf(invalid.getMessage()));
+        } else if (!QueryFailures.respond(context, Problem::send)) {
             RequestFailures.respond(context, AgentHandlers.MAX_BODY_BYTES, Problem::send);
         }
     }

@@ -11,8 +11,6 @@ import dev.rollcall.registry.history.HistoryReader;
 import dev.rollcall.registry.history.HistoryReader.Query;
 import dev.rollcall.registry.history.HistoryReader.Result;
 import dev.rollcall.registry.history.InstanceChange;
-import dev.rollcall.registry.model.DnsLabel;
-import dev.rollcall.registry.model.InvalidServiceException;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -52,12 +50,7 @@ public final class HistoryRoutes {
     }
 
     private void history(RoutingContext context) {
-        Query query;
-        try {
-            query = query(context);
-        } catch (InvalidServiceException | IllegalArgumentException invalid) {
-            throw new RejectedException(400, String.valueOf(invalid.getMessage()));
-        }
+        Query query = query(context);
         if (requests.incrementAndGet() > MAX_REQUESTS) {
             requests.decrementAndGet();
             throw new RejectedException(
@@ -93,13 +86,10 @@ public final class HistoryRoutes {
 
     /** Throws an exception whose message tells the client what to correct. */
     private static Query query(RoutingContext context) {
-        String service = context.pathParam("name");
+        String service = context.pathParam("name") == null ? null : DiscoveryRoutes.serviceOf(context);
         String instance = context.request().getParam("instance");
-        if (service != null) {
-            DnsLabel.require("service name", service);
-        }
-        if (instance != null) {
-            DnsLabel.require("instance", instance);
+        if ("".equals(instance)) {
+            throw RequestBody.invalid("the parameter instance is empty: use the id of an instance");
         }
         Instant now = Instant.now();
         return new Query(
@@ -124,7 +114,7 @@ public final class HistoryRoutes {
         } catch (NumberFormatException notANumber) {
             // Handled by the exception below.
         }
-        throw new IllegalArgumentException("invalid value " + name + "=" + text + ": use a number from 1"
+        throw RequestBody.invalid("invalid value " + name + "=" + text + ": use a number from 1"
                 + (max == Long.MAX_VALUE ? "" : " to " + max));
     }
 
@@ -135,7 +125,7 @@ public final class HistoryRoutes {
         }
         Long timeMs = PointInTime.parseMs(text, now);
         if (timeMs == null) {
-            throw new IllegalArgumentException("invalid value " + name + "=" + text
+            throw RequestBody.invalid("invalid value " + name + "=" + text
                     + ": use a duration before now (90s, 15m, 1h30m, 7d), a time like 2026-01-31T03:12:00Z, or"
                     + " milliseconds since 1970");
         }
@@ -161,18 +151,10 @@ public final class HistoryRoutes {
 
     private static JsonObject encode(HistoryEvent event, @Nullable String service) {
         InstanceChange change = event.change();
-        JsonObject json = new JsonObject().put("time", time(event.timeMs())).put("revision", change.revision());
-        if (service == null) {
-            json.put("service", change.service());
-        }
-        json.put("instance", change.instance())
-                .put("address", change.address())
-                .put("event", change.type().text())
-                .put("status", change.status().text())
-                .put("agent", change.agent())
-                .put("reason", change.reason());
-        if (!change.user().isEmpty()) {
-            json.put("user", change.user());
+        JsonObject json =
+                change.addTo(JsonObject.of("time", time(event.timeMs()))).put("reason", change.reason());
+        if (service != null) {
+            json.remove("service");
         }
         if (event.late()) {
             json.put("late", true);

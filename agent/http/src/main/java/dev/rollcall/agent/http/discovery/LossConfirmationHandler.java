@@ -5,7 +5,6 @@ import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
-import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.json.JsonObject;
@@ -25,10 +24,7 @@ final class LossConfirmationHandler {
     }
 
     void confirm(RoutingContext context) {
-        String service = context.pathParam("name");
-        if (!DnsLabel.isLegal(service)) {
-            throw new RejectedException(400, "'" + service + "' is not a service name");
-        }
+        String service = DiscoveryRoutes.serviceOf(context);
         Permit permit = Permit.of(context);
         permit.require(List.of(service))
                 .compose(owner -> permit.write(backend -> table.confirmLosses(

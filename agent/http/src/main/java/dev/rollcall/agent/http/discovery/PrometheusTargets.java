@@ -18,6 +18,8 @@ final class PrometheusTargets {
         JsonObject labels = new JsonObject()
                 .put(PREFIX + "service", instance.service())
                 .put(PREFIX + "id", instance.id())
+                .put(PREFIX + "name", instance.registeredName())
+                .put(PREFIX + "registered_id", instance.registeredId())
                 .put(PREFIX + "status", instance.status().text())
                 .put(PREFIX + "zone", instance.zone())
                 .put(PREFIX + "agent", instance.agent().id())

@@ -10,7 +10,6 @@ import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.table.EndpointTable;
@@ -59,6 +58,8 @@ final class ResponseBodies {
                 first.put(field.getKey(), first.getInteger(field.getKey(), 0) + count);
             } else if (field.getValue() instanceof JsonObject counts) {
                 sum(first.getJsonObject(field.getKey()), counts);
+            } else {
+                first.getMap().putIfAbsent(field.getKey(), field.getValue());
             }
         });
         return first;
@@ -66,12 +67,24 @@ final class ResponseBodies {
 
     /** Returns the complete records of the result of a search. */
     static ListBody<Instance> found(List<Instance> instances) {
-        return new ListBody<>(JsonObject.of("count", instances.size()), "instances", instances, InstanceRecord::encode);
+        return new ListBody<>(JsonObject.of("count", instances.size()), "instances", instances, ResponseBodies::record);
+    }
+
+    private static JsonObject record(Instance instance) {
+        JsonObject record = InstanceRecord.encode(instance);
+        int weight = instance.effectiveWeight();
+        return weight == instance.weight() ? record : record.put("effectiveWeight", weight);
+    }
+
+    /** Starts an object with the label of a service, and with its registered name if that differs. */
+    private static JsonObject named(ServiceView view, String labelField, String nameField) {
+        JsonObject json = JsonObject.of(labelField, view.name());
+        String name = view.registeredName();
+        return name.equals(view.name()) ? json : json.put(nameField, name);
     }
 
     private static JsonObject summary(ServiceView view) {
-        JsonObject service = new JsonObject()
-                .put("name", view.name())
+        JsonObject service = named(view, "name", "registeredName")
                 .put("index", view.index())
                 .put("endpoints", view.endpoints().size())
                 .put("instances", view.instances().size())
@@ -82,7 +95,7 @@ final class ResponseBodies {
     /** Returns the complete records of the instances of all selected services. */
     static ListBody<Instance> instances(Selection selection) {
         return new ListBody<>(
-                JsonObject.of("index", selection.index()), "instances", allOf(selection), InstanceRecord::encode);
+                JsonObject.of("index", selection.index()), "instances", allOf(selection), ResponseBodies::record);
     }
 
     static List<Instance> allOf(Selection selection) {
@@ -131,29 +144,27 @@ final class ResponseBodies {
     static @Nullable ListBody<?> update(@Nullable ServiceView lastSent, ServiceView view, boolean reset, boolean all) {
         boolean same = lastSent != null
                 && !(reset && lastSent.index() != view.index())
-                && (all ? lastSent.instances().equals(view.instances()) : hasSameEndpoints(lastSent, view));
+                && (all
+                        ? lastSent.instances().equals(view.instances())
+                        : lookAlike(lastSent.endpoints(), view.endpoints()));
         return same ? null : service(view, all).put("reset", reset);
     }
 
     /** Returns one service with the public records of its endpoints, or with the complete records of all instances. */
     static ListBody<Instance> service(ServiceView view, boolean all) {
-        JsonObject response = new JsonObject().put("service", view.name()).put("index", view.index());
+        JsonObject response = named(view, "service", "name").put("index", view.index());
         if (view.isProtected()) {
             response.put("protected", true);
         }
         return all
-                ? new ListBody<>(response, "instances", view.instances(), InstanceRecord::encode)
+                ? new ListBody<>(response, "instances", view.instances(), ResponseBodies::record)
                 : new ListBody<>(response, "endpoints", view.endpoints(), InstanceRecord::publicView);
     }
 
-    /** Public records have no details. */
-    private static boolean hasSameEndpoints(ServiceView first, ServiceView second) {
-        IntPredicate same = at -> first.endpoints()
-                .get(at)
-                .withDetails(InstanceDetails.NONE)
-                .equals(second.endpoints().get(at).withDetails(InstanceDetails.NONE));
-        return first.endpoints().size() == second.endpoints().size()
-                && IntStream.range(0, first.endpoints().size()).allMatch(same);
+    private static boolean lookAlike(List<Instance> first, List<Instance> second) {
+        IntPredicate same = at -> first.get(at).equals(second.get(at))
+                || InstanceRecord.publicView(first.get(at)).equals(InstanceRecord.publicView(second.get(at)));
+        return first.size() == second.size() && IntStream.range(0, first.size()).allMatch(same);
     }
 
     /** @param checkProblem why the agent cannot run health checks; null if it can */
@@ -191,17 +202,10 @@ final class ResponseBodies {
         }
         head.put("authentication", gate.isAuthenticationEnabled());
         if (!refused.isEmpty()) {
-            head.put(
-                    "refusals",
-                    new JsonArray(refused.stream()
-                            .map(one -> JsonObject.of(
-                                    "service",
-                                    one.service(),
-                                    "refusal",
-                                    one.reason(),
-                                    "time",
-                                    one.time().toString()))
-                            .toList()));
+            JsonArray refusals = new JsonArray();
+            refused.forEach(one -> refusals.add(JsonObject.of("service", one.service(), "refusal", one.reason())
+                    .put("time", one.time().toString())));
+            head.put("refusals", refusals);
         }
         return new ListBody<>(head, "services", services, ResponseBodies::localService);
     }
@@ -221,7 +225,7 @@ final class ResponseBodies {
     private static JsonObject localService(LocalService service) {
         JsonArray checks = new JsonArray();
         service.checks().forEach(check -> checks.add(check.toJson()));
-        JsonObject record = InstanceRecord.encode(service.instance());
+        JsonObject record = record(service.instance());
         if (!service.addressKnown()) {
             record.putNull("address");
         }

@@ -38,8 +38,8 @@ function firstOf(names, render) {
     names.length > NAMES && ` and ${(names.length - NAMES).toLocaleString('en')} more`];
 }
 
-/** @param {{ agent: Agent, own: boolean }} row */
-function agentRow({ agent, own }) {
+/** @param {{ agent: Agent, own: boolean, names: string[] }} row */
+function agentRow({ agent, own, names }) {
   /** @type {(label: string, text: string, style?: string) => HTMLElement} */
   const cell = (label, text, style = '') => h('td', { class: `${style} ${text ? '' : 'zero'}`, 'data-label': label }, text || '–');
   const since = agent.state === 'vanished' ? agent.vanished : agent.started;
@@ -52,7 +52,7 @@ function agentRow({ agent, own }) {
     cell('zone ', agent.zone),
     cell('version ', agent.version),
     h('td', { class: `names ${agent.services.length ? '' : 'zero'}` }, agent.services.length
-      ? firstOf(agent.services, name => h('a', { href: `#/services/${encodeURIComponent(name)}` }, name)) : '–'));
+      ? firstOf(agent.services, name => h('a', { href: `#/services/${encodeURIComponent(name)}` }, names[agent.services.indexOf(name)])) : '–'));
 }
 
 /**
@@ -74,7 +74,7 @@ export function consumers(service) {
 }
 
 /**
- * @param {{ agent: { id: string } }} shared
+ * @param {{ agent: { id: string }, nameOf: (label: string) => string }} shared
  * @param {string} service whose consumers to show; empty for all agents
  */
 export function agentsView(shared, service) {
@@ -134,12 +134,12 @@ export function agentsView(shared, service) {
       ? `${count(agents.length, 'agent')} in the last hour`
       : `${tally('alive')}, ${states.includes('unreachable') ? `${tally('unreachable')}, ` : ''}${tally('vanished')} in the last hour`;
     const searched = agents.filter(agent =>
-      hasWords([agent.id, agent.address, agent.zone, agent.version, ...agent.services].join(' '), query));
+      hasWords([agent.id, agent.address, agent.zone, agent.version, ...agent.services, ...agent.services.map(shared.nameOf)].join(' '), query));
     /** @param {string} kind */
     const having = kind => searched.filter(agent => !kind || agent.state === kind || agent.role === kind);
     filters.show(['', 'vanished', ...ROLES].map(kind => [kind, having(kind).length]), filter);
     const found = having(filter);
-    update(body, found.slice(0, limit).map(agent => ({ agent, own: agent.id === shared.agent.id })),
+    update(body, found.slice(0, limit).map(agent => ({ agent, own: agent.id === shared.agent.id, names: agent.services.map(shared.nameOf) })),
       // Two agents can have the same name.
       /** @param {{ agent: Agent }} row */ ({ agent }) => `${agent.id} ${agent.address} ${agent.started}`, agentRow);
     table.hidden = found.length === 0;
@@ -152,11 +152,12 @@ export function agentsView(shared, service) {
   load();
   const parent = `#/services/${encodeURIComponent(service)}`;
   return {
-    title: service ? `Consumers of ${service}` : 'Agents',
+    title: service ? `Consumers of ${shared.nameOf(service)}` : 'Agents',
     element: h('section', {},
       h('div', { class: 'head' },
-        h('h1', {}, service ? [h('a', { href: parent }, service), h('span', { class: 'slash' }, '/'), 'Consumers'] : 'Agents'), summary, field),
+        h('h1', {}, service ? [h('a', { href: parent }, shared.nameOf(service)), h('span', { class: 'slash' }, '/'), 'Consumers'] : 'Agents'), summary, field),
       filters.element, message, table, rest),
+    changed: draw,
     back() {
       location.hash = service ? parent : location.hash;
     },

@@ -20,8 +20,10 @@ const links = [...document.querySelectorAll('.top nav a')];
 
 /** What all views share. */
 const shared = {
-  /** The services with instances, by name. */
+  /** The services with instances, by label. */
   services: new Map(),
+  /** Returns the registered name of a service. */
+  nameOf: label => shared.services.get(label)?.registeredName ?? label,
   /** Whether the list is complete. */
   loaded: false,
   /** What /v1/agent returned last. */
@@ -37,7 +39,7 @@ function open() {
   const name = Object.hasOwn(VIEWS, path) ? path : 'services';
   const parameter = decoded(rest.join('/'));
   const create = name === 'services' && parameter ? serviceView : VIEWS[name];
-  const last = view?.title;
+  const last = view?.key;
   view?.close?.();
   view = create(shared, parameter);
   main.replaceChildren(view.element);
@@ -103,6 +105,7 @@ function draw() {
   const names = changed;
   changed = new Set();
   view.changed?.(names);
+  title();
 }
 
 function lost(error, heard) {

@@ -13,8 +13,8 @@ function day(date) {
 }
 
 /** Most IDs begin with the name of their service. */
-function fullName({ service, instance }) {
-  return instance?.startsWith(service) ? instance : [service, instance].filter(Boolean).join('/');
+function fullName({ service, instance, name = service, registeredId = instance }) {
+  return registeredId?.startsWith(name) ? registeredId : [name, registeredId].filter(Boolean).join('/');
 }
 
 function item({ event, first, service }) {
@@ -24,7 +24,9 @@ function item({ event, first, service }) {
     h('time', { datetime: event.time, title: date.toLocaleString() }, `${event.late ? '~' : ''}${time(date)}`),
     h('div', {},
       h('strong', {}, event.event), event.count > 1 && ` ${event.count} times`,
-      h('span', { class: 'what' }, service ? event.instance : h('a', { href: `#/services/${event.service}`, 'data-row': true }, fullName(event))),
+      h('span', { class: 'what' }, service
+        ? event.registeredId ?? event.instance
+        : h('a', { href: `#/services/${event.service}`, 'data-row': true }, fullName(event))),
       event.reason && h('p', {}, event.reason),
       h('small', {}, [event.address, event.agent && `by ${event.agent}`, event.user && `user ${event.user}`].filter(Boolean).join(' · '))));
 }

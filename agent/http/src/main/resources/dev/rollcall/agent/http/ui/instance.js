@@ -8,7 +8,7 @@ import { pill } from './status.js';
  * @typedef {{ name?: string, type: string, status: string, target?: string, output?: string, problem?: string }} Check
  * @typedef {import('./override.js').Changeable & { address: string, port: number, status: string, zone: string, ttl: number,
  *     meta: Record<string, string>, agent: { id: string }, checks?: Check[], reason?: string, external?: boolean,
- *     users?: { registration?: string, drain?: string } }} Instance
+ *     effectiveWeight?: number, users?: { registration?: string, drain?: string } }} Instance
  *
  * @typedef {object} Card
  * @property {Instance} instance
@@ -74,7 +74,7 @@ export function instanceCard(card, actions) {
       pill(instance.status),
       h('h2', {}, h('button', {
         class: 'plain', 'data-row': true, 'aria-expanded': String(open), onclick: () => actions.toggle(instance),
-      }, instance.id)),
+      }, instance.registeredId ?? instance.id)),
       h('span', { class: 'address' }, instance.port ? `${host}:${instance.port}` : host),
       instance.external && h('span', { class: 'mark', title: 'Registered without an agent of its own' }, 'external'),
       h('span', { class: 'buttons' },
@@ -84,7 +84,9 @@ export function instanceCard(card, actions) {
     override && overrideNote(override, () => actions.end(instance)),
     h('dl', {},
       fact('Zone', instance.zone || '–'),
-      fact('Weight', String(instance.weight)),
+      fact('Weight', String(instance.effectiveWeight ?? instance.weight),
+        instance.effectiveWeight && h('small', {}, ` instead of ${instance.weight}`)),
+      open && instance.registeredId && fact('Label', h('code', {}, instance.id)),
       !instance.external && fact('Lease', `${instance.ttl} s `, open && lease && h('code', {}, lease),
         open && needsLogin && !lease && h('button', { class: 'link', onclick: login }, 'log in to see its ID')),
       users?.registration && fact('Last defined by', users.registration),

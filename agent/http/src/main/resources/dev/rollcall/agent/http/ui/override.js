@@ -5,7 +5,7 @@ import { h, moment } from './dom.js';
 /**
  * @typedef {{ reason: string, user: string, agent: string, since: string, until?: string }} Origin
  * @typedef {{ drain: boolean, weight?: number, tags?: string[], parts: Record<string, Origin> }} Override
- * @typedef {{ service: string, id: string, weight: number, tags: string[], override?: Override }} Changeable
+ * @typedef {{ service: string, id: string, registeredId?: string, weight: number, tags: string[], override?: Override }} Changeable
  */
 
 /** @param {{ service: string, id: string }} instance */
@@ -153,7 +153,7 @@ function ask(instance, action, above, below, send) {
   }
 
   const dialog = h('dialog', {},
-    h('h2', {}, `${action}: ${instance.id}`),
+    h('h2', {}, `${action}: ${instance.registeredId ?? instance.id}`),
     h('form', { onsubmit: submit },
       above,
       h('label', {}, 'Reason', reason),

@@ -1,7 +1,7 @@
 // One service: its instances, their consumers and their history.
 import { consumers } from './agents.js';
 import { etcd, get, request } from './api.js';
-import { compareNames, confirm, count, h, hasWords, notice, search, showMore, update } from './dom.js';
+import { compareNames, confirm, count, h, hasWords, notice, plain, search, showMore, update } from './dom.js';
 import { timeline } from './history.js';
 import { instanceCard } from './instance.js';
 import { changeDialog, drainDialog, endDialog, instancePath, problem, undoDialog } from './override.js';
@@ -16,12 +16,13 @@ const RELOAD_MS = 500;
 const RETRY_MS = 2_000;
 
 /** Returns what the agent searches of an instance, and its status. */
-function searchedText({ service, id, address, port, zone, agent, tags, meta, status, external }) {
-  return [service, id, `${address}:${port}`, zone, agent.id, ...tags, ...Object.entries(meta).map(pair => pair.join('=')),
+function searchedText({ service, id, name, registeredId, address, port, zone, agent, tags, meta, status, external }) {
+  return [service, id, name, registeredId, `${address}:${port}`, zone, agent.id, ...tags, ...Object.entries(meta).map(pair => pair.join('=')),
     status, external ? 'external' : ''].join(' ');
 }
 
 export function serviceView(shared, name) {
+  const heading = h('span', {}, shared.nameOf(name));
   const summary = h('p', { class: 'summary' });
   const warning = h('div');
   const refusal = h('div');
@@ -35,7 +36,7 @@ export function serviceView(shared, name) {
   /** Lease IDs by instance. */
   let leases = new Map();
   let needsLogin = false;
-  let query = instanceSearch(name);
+  let query = instanceSearch(shared.services.get(name) ?? { name });
   let limit = PAGE;
   let failure;
   let loading = false;
@@ -60,6 +61,12 @@ export function serviceView(shared, name) {
     loading = true;
     try {
       const [service, agent] = await Promise.all([get(`${path}?all=true`), get('v1/agent')]);
+      if (service.service !== name && !closed) {
+        // The address has the registered name, but keys and events have the label.
+        location.replace(`#/services/${service.service}`);
+        return;
+      }
+      heading.textContent = plain(service.name ?? name);
       shared.agent = agent;
       instances = service.instances;
       failure = undefined;
@@ -166,7 +173,7 @@ export function serviceView(shared, name) {
   }
 
   async function confirmLoss() {
-    if (await confirm('Remove the suspects?', `All agents stop sending requests to the lost instances of ${name}.`, 'Remove')) {
+    if (await confirm('Remove the suspects?', `All agents stop sending requests to the lost instances of ${shared.nameOf(name)}.`, 'Remove')) {
       try {
         refusal.replaceChildren();
         await request('POST', `${path}/confirm`, {});
@@ -179,10 +186,13 @@ export function serviceView(shared, name) {
 
   load();
   return {
-    title: name,
+    key: name,
+    get title() {
+      return shared.nameOf(name);
+    },
     element: h('section', {},
       h('div', { class: 'head' },
-        h('h1', {}, h('a', { href: '#/services' }, 'Services'), h('span', { class: 'slash' }, '/'), name), summary, field),
+        h('h1', {}, h('a', { href: '#/services' }, 'Services'), h('span', { class: 'slash' }, '/'), heading), summary, field),
       consumers(name),
       warning,
       refusal,

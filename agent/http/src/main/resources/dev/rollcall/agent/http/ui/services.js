@@ -21,10 +21,19 @@ function rank({ endpoints, statuses }) {
   return endpoints === 0 ? 0 : statuses.critical || statuses.suspect ? 1 : statuses.warning ? 2 : 3;
 }
 
+/** Returns the name of a service as it was registered. */
+function shownName({ name, registeredName }) {
+  return registeredName ?? name;
+}
+
+function isNamed(service) {
+  return hasWords(`${service.name} ${shownName(service)}`, list.query);
+}
+
 function serviceRow({ service, matching }) {
   return h('tr', {},
     h('th', { scope: 'row' },
-      h('a', { href: `#/services/${service.name}`, 'data-row': true }, service.name),
+      h('a', { href: `#/services/${service.name}`, 'data-row': true }, shownName(service)),
       service.endpoints === 0 && h('small', { class: 'problem' }, 'no endpoints'),
       matching && h('small', {}, `${count(matching, 'instance')} found`)),
     h('td', { class: 'health', 'data-label': 'passing' },
@@ -44,8 +53,8 @@ function segment(status, number) {
 }
 
 /** Returns the search that has led to a service because of its instances; empty if there is none. */
-export function instanceSearch(name) {
-  return matches.query === list.query && matches.counts.has(name) && !hasWords(name, list.query) ? list.query : '';
+export function instanceSearch(service) {
+  return matches.query === list.query && matches.counts.has(service.name) && !isNamed(service) ? list.query : '';
 }
 
 export function servicesView(shared) {
@@ -105,7 +114,7 @@ export function servicesView(shared) {
   }
 
   function changed() {
-    all = [...shared.services.values()].sort((a, b) => rank(a) - rank(b) || compareNames(a.name, b.name));
+    all = [...shared.services.values()].sort((a, b) => rank(a) - rank(b) || compareNames(shownName(a), shownName(b)));
     const total = number => all.reduce((sum, service) => sum + number(service), 0);
     const instances = total(service => service.instances);
     filters.element.hidden = instances === 0;
@@ -119,12 +128,12 @@ export function servicesView(shared) {
 
   function draw() {
     // Until the response arrives, the previous one stays, so that the list does not empty with each key.
-    const searched = all.filter(({ name }) => hasWords(name, list.query) || matches.counts.has(name));
+    const searched = all.filter(service => isNamed(service) || matches.counts.has(service.name));
     const having = status => searched.filter(service => !status || service.statuses[status]);
     filters.show(['', ...COLUMNS].map(status => [status, having(status).length]), list.filter);
     const found = having(list.filter);
     update(body, found.slice(0, list.limit).map(service => ({
-      service, matching: !hasWords(service.name, list.query) && matches.counts.get(service.name),
+      service, matching: !isNamed(service) && matches.counts.get(service.name),
     })), ({ service }) => service.name, serviceRow);
     table.hidden = found.length === 0;
     message.replaceChildren(...(matches.error && matches.query === list.query

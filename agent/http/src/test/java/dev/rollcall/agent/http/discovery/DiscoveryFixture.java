@@ -126,9 +126,12 @@ final class DiscoveryFixture implements AutoCloseable {
     }
 
     void put(String service, String id, Status status, Map<String, String> meta) {
-        Instance instance = instance(service, id, status, meta);
+        put(instance(service, id, status, meta));
+    }
+
+    void put(Instance instance) {
         Put put = new Put(
-                InstanceRecord.instanceKey(service, id),
+                InstanceRecord.instanceKey(instance.service(), instance.id()),
                 InstanceRecord.encode(instance).encode(),
                 0);
         long revision =

@@ -190,8 +190,8 @@ class DiscoveryRoutesTest {
         Response unknown = agent.get("/v1/services/unknown");
         assertEquals(200, unknown.status());
         assertEquals(new JsonArray(), unknown.json().getJsonArray("endpoints"));
-        problem(400, agent.get("/v1/services/Un_Known"));
-        problem(400, agent.get("/v1/services/a%2Fb"));
+        assertEquals(new JsonArray(), agent.get("/v1/services/Un_Known").json().getJsonArray("endpoints"));
+        problem(400, agent.get("/v1/services/" + "x".repeat(513)));
         problem(400, agent.get("/v1/services/orders?all=yes"));
     }
 
@@ -344,7 +344,7 @@ class DiscoveryRoutesTest {
 
         String confirm = "/v1/services/orders/confirm";
         assertEquals("POST", problem(405, agent.get(confirm)).headers().get("allow"));
-        problem(400, agent.post("/v1/services/No_Name/confirm", ""));
+        problem(400, agent.post("/v1/services/" + "x".repeat(513) + "/confirm", ""));
         problem(403, agent.send(HttpMethod.POST, confirm, Map.of("Origin", "http://other.example"), Buffer.buffer()));
         agent.storeUnavailable(true);
         problem(503, agent.post(confirm, ""));

@@ -96,14 +96,13 @@ class HistoryRoutesTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "services/Orders/history",
                 "services/orders/history?limit=0",
                 "services/orders/history?limit=1001",
                 "history?before=x",
                 "history?since=yesterday",
                 "history?since=99999999999999999999",
                 "history?until=999999999999999999d",
-                "history?instance=_"
+                "history?instance="
             })
     void refusesInvalidRequests(String path) throws Exception {
         assertTrue(get(400, "/v1/" + path).getString("detail").length() > 20);

@@ -98,6 +98,21 @@ class WebPageIT {
                     browser.run("return performance.getEntriesByType('resource')"
                             + ".filter(file => !file.name.startsWith(location.origin)).length"));
 
+            new Callers(null)
+                    .send(
+                            Callers.Who.LOCAL,
+                            ports.get(0),
+                            "PUT /v1/agent/service/register {\"Name\":\"Order_Service\",\"ID\":\"First.1\",\"Port\":80}");
+            browser.open(address + "/ui/#/services");
+            Await.until(
+                    "the list is open",
+                    () -> Boolean.TRUE.equals(browser.run("return !!document.querySelector('table.services')")));
+            browser.type("//input[@type='search']", "\b\border_s");
+            awaitText(browser, "Order_Service");
+            browser.open(address + "/ui/#/services/order_service");
+            awaitText(browser, "First.1");
+            awaitText(browser, "Order_Service");
+
             browser.open(address + "/ui/#/members");
             awaitText(browser, "Leader");
             offerVoter(address, "n1", "http://127.0.0.1:1");
