@@ -3,6 +3,7 @@ package dev.rollcall.examples;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.resolver.RollcallOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -72,7 +73,9 @@ class GatewayTest {
         assertEquals("unknown: service unknown has no endpoints", none.json().getString("detail"));
         assertEquals(503, send(gateway, HttpMethod.POST, "/unknown/", "body").status);
         assertEquals(404, get(gateway, "/").status);
-        assertEquals(404, get(gateway, "/No_Such_Name/x").status);
+        assertEquals(404, get(gateway, "/no,name/x").status);
+        agent.publish(Labels.of("Echo_Service"), echo());
+        assertEquals(200, get(gateway, "/Echo_Service/x").status);
     }
 
     @Test

@@ -196,7 +196,7 @@ class CommandsTest {
 
     @Test
     void filtersInstancesOfAllServices() {
-        responses.put("GET /v1/instances?filter=zone+%3D%3D+%22eu-1%22", """
+        responses.put("GET /v1/instances?filter=zone%20%3D%3D%20%22eu-1%22", """
                 {"index":4,"instances":[
                 {"service":"orders","id":"o-1","address":"10.0.0.7","port":80,"status":"passing","zone":"eu-1","tags":[],"weight":1}]}
                 """);
@@ -205,10 +205,10 @@ class CommandsTest {
                 SERVICE  ID   ADDRESS      STATUS   ZONE  WEIGHT  TAGS
                 orders   o-1  10.0.0.7:80  passing  eu-1  1       -
                 """, stdout());
-        responses.put("GET /v1/services/orders?all=true&filter=port+%3D%3D+1", "{\"instances\":[]}");
+        responses.put("GET /v1/services/orders?all=true&filter=port%20%3D%3D%201", "{\"instances\":[]}");
         assertEquals(1, query("instances", "orders", "--filter", "port == 1"));
         assertEquals("rollcall: no instance of 'orders' matches the filter\n", stderr());
-        responses.put("GET /v1/services?filter=port+%3D%3D+1", "{\"services\":[]}");
+        responses.put("GET /v1/services?filter=port%20%3D%3D%201", "{\"services\":[]}");
         assertEquals(0, query("services", "--filter", "port == 1"));
     }
 
@@ -225,9 +225,9 @@ class CommandsTest {
     void printsFailedChecks() {
         responses.put("GET /v1/services/orders?all=true", """
                 {"service":"orders","index":4,"instances":[
-                {"id":"o-1","address":"h","port":1,"status":"starting","weight":1,"agent":{"id":"a1"}},
-                {"id":"o-2","address":"h","port":2,"status":"critical","weight":1,"agent":{"id":"a2"}},
-                {"id":"o-3","address":"h","port":3,"status":"passing","weight":1,"agent":{"id":"a1"}}]}
+                {"service":"orders","id":"o-1","address":"h","port":1,"status":"starting","weight":1,"agent":{"id":"a1"}},
+                {"service":"orders","id":"o-2","address":"h","port":2,"status":"critical","weight":1,"agent":{"id":"a2"}},
+                {"service":"orders","id":"o-3","address":"h","port":3,"status":"passing","weight":1,"agent":{"id":"a1"}}]}
                 """);
         responses.put("GET /v1/agent", """
                 {"id":"a1","services":[
@@ -394,7 +394,7 @@ class CommandsTest {
         responses.put("GET /v1/services", """
                 {"services":[{"name":"orders","endpoints":1,"instances":2,"statuses":{"passing":1,"critical":1}}]}""");
         responses.put("GET /v1/services/orders?all=true", """
-                {"instances":[{"id":"o-1","address":"h","port":1,"status":"critical","agent":{"id":"a2"},
+                {"instances":[{"service":"orders","id":"o-1","address":"h","port":1,"status":"critical","agent":{"id":"a2"},
                 "reason":"connection refused","checks":[{"name":"db","status":"critical"},{"name":"b","status":"passing"}]}]}
                 """);
         assertEquals(0, query("instances", "orders"));
@@ -462,7 +462,7 @@ class CommandsTest {
                 "snapshot restor|Unmatched argument at index 1: 'restor': did you mean restore?",
                 "drain --wiat|Unknown option: '--wiat': did you mean --wait?",
                 "consumers|Missing required parameter: 'SERVICE', see rollcall consumers --help",
-                "kv|Missing required subcommand, see rollcall kv --help",
+                "kv|Missing subcommand: get, put, del, watch, see rollcall kv --help",
                 "kv put k v --lease xyz|--lease: 'xyz' is not a lease id in hexadecimal, see rollcall kv put --help",
                 "kv watch k --endpoints 127.0.0.1:1 --count -1|--count must not be negative, see rollcall kv watch --help",
                 "services --filter x confirm a --endpoints 127.0.0.1:1|confirm takes no --filter: it removes all suspects of the service, see"

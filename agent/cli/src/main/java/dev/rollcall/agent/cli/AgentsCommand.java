@@ -1,8 +1,6 @@
 package dev.rollcall.agent.cli;
 
-import static dev.rollcall.agent.cli.JsonResponse.text;
-
-import io.vertx.core.json.JsonObject;
+import dev.rollcall.registry.model.JsonReader;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -22,33 +20,31 @@ final class AgentsCommand extends RemoteCommand {
     }
 
     private static void list(RemoteCommand command, String path, String ifEmpty) {
-        AgentHttp.Lookup lookup = command.agentHttp().lookup(path, "agents");
-        JsonObject body = new JsonObject(lookup.body());
-        lookup.warnIfUnreliable(body, command.err());
-        List<JsonObject> agents = JsonResponse.list(body, "agents");
+        JsonReader body = command.agentHttp().lookup(path, "agents", command::report);
+        List<JsonReader> agents = body.children("agents");
         if (command.json()) {
-            command.out().println(lookup.body());
+            command.out().println(body.source().encode());
         } else if (agents.isEmpty()) {
-            command.err().println("rollcall: " + ifEmpty);
+            command.report(ifEmpty);
         } else {
             table(agents).print(command.out());
         }
     }
 
-    private static Table table(List<JsonObject> agents) {
+    private static Table table(List<JsonReader> agents) {
         Table table = new Table("ID", "ADDRESS", "ROLE", "ZONE", "VERSION", "STATE", "SINCE", "INSTANCES", "SERVICES");
-        for (JsonObject agent : agents) {
-            String state = text(agent, "state");
+        for (JsonReader agent : agents) {
+            String state = agent.text("state");
             table.row(
-                    text(agent, "id"),
-                    text(agent, "address"),
-                    text(agent, "role"),
-                    text(agent, "zone"),
-                    text(agent, "version"),
+                    agent.text("id"),
+                    agent.text("address"),
+                    agent.text("role"),
+                    agent.text("zone"),
+                    agent.text("version"),
                     state,
-                    Times.local(text(agent, state.equals("vanished") ? "vanished" : "started")),
-                    agent.getValue("instances"),
-                    JsonResponse.words(agent, "services"));
+                    Times.local(agent.text(state.equals("vanished") ? "vanished" : "started")),
+                    agent.source().getValue("instances"),
+                    String.join(",", agent.texts("services")));
         }
         return table;
     }
@@ -66,10 +62,7 @@ final class AgentsCommand extends RemoteCommand {
 
         @Override
         public Integer call() {
-            InstanceName name = InstanceName.parse(this, service, null);
-            if (name.hasId()) {
-                throw usage("consumers are known for a service, not for an instance: omit /" + name.id());
-            }
+            InstanceName name = InstanceName.ofService(this, service);
             list(this, name.servicePath() + "/consumers", "no client has used '" + name + "' in the last hour");
             return 0;
         }

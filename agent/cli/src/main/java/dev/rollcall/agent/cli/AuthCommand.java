@@ -6,6 +6,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.store.TokenFormats;
+import dev.rollcall.net.text.Labels;
 import dev.rollcall.storage.api.AuthEnableRequest;
 import dev.rollcall.storage.api.AuthRoleAddRequest;
 import dev.rollcall.storage.api.AuthRoleGetRequest;
@@ -29,11 +30,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "auth",
@@ -41,14 +39,7 @@ import picocli.CommandLine.Spec;
                 "Sets up authentication, so that only the owner of a service can change it. etcdctl manages further users and roles, and disables it.",
         subcommands = {AuthCommand.Init.class, AuthCommand.GrantService.class},
         footer = {"", "Example: rollcall auth init && rollcall auth grant-service payments"})
-final class AuthCommand implements Runnable {
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
-
-    @Override
-    public void run() {
-        throw new ParameterException(spec.commandLine(), "Missing subcommand: init or grant-service");
-    }
+final class AuthCommand {
 
     /** Creates users and roles. What exists stays, so that a command can be repeated after a failure. */
     private abstract static class Change extends RootCommand {
@@ -185,12 +176,13 @@ final class AuthCommand implements Runnable {
 
         @Override
         public Integer call() {
-            if (!service.matches("[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?|[a-z0-9][a-z0-9-]{0,61}\\*")) {
-                throw usage(
-                        "'" + service
-                                + "' is not a service name: use 1 to 63 of a-z, 0-9 and '-', or such a prefix with * at its end");
+            boolean isPrefix = service.matches("[a-z0-9][a-z0-9-]{0,61}\\*");
+            if (!isPrefix && !Labels.isName(service)) {
+                throw usage("'" + service + "' is not a service name: use letters, digits and _ . : @ -,"
+                        + " or a prefix of a-z, 0-9 and '-' with * at its end");
             }
-            String user = owner != null ? owner : service.replaceFirst("-*\\*$", "");
+            String label = isPrefix ? service : Labels.of(service);
+            String user = owner != null ? owner : isPrefix ? service.replaceFirst("-*\\*$", "") : service;
             if (user.equals(ROOT) || user.equals(TokenFormats.VOTER_USER)) {
                 throw usage("the user " + user + " is reserved: name another with --for");
             }
@@ -199,17 +191,16 @@ final class AuthCommand implements Runnable {
                         "'" + user
                                 + "' cannot be the user of a service: give --for a name of letters, digits, '@', '.', '_' and '-'");
             }
-            boolean isPrefix = service.endsWith("*");
-            String keys = isPrefix ? service.substring(0, service.length() - 1) : service + "/";
+            String keys = isPrefix ? service.substring(0, service.length() - 1) : label + "/";
             List<Permission> permissions = new ArrayList<>(List.of(prefix(Permission.Type.READ, "rollcall/")));
             for (String kind : List.of("instances", "endpoints", "critical", "external")) {
                 permissions.add(prefix(Permission.Type.READWRITE, "rollcall/" + kind + "/" + keys));
             }
             if (!isPrefix) {
                 // It confirms a mass loss.
-                permissions.add(key(Permission.Type.READWRITE, "rollcall/instances/" + service));
+                permissions.add(key(Permission.Type.READWRITE, "rollcall/instances/" + label));
             }
-            String role = "service-" + service;
+            String role = "service-" + label;
             role(role, permissions);
             separateAgentRecords(role);
             user(user, role);

@@ -199,8 +199,7 @@ final class BlockingEtcdClient implements AutoCloseable {
         return loop.executeBlocking(
                 () -> {
                     String problems = doubtful.stream()
-                            .map(endpoint ->
-                                    Diagnosis.whyNoAgent(new AgentHttp(tried, tls, null).api(), endpoint, true))
+                            .map(endpoint -> Diagnosis.whyNoAgent(new AgentHttp(tried, tls, null), endpoint, true))
                             .filter(Objects::nonNull)
                             .collect(Collectors.joining("; "));
                     throw problems.isEmpty() ? error : new EtcdException(error.code(), problems);

@@ -24,14 +24,7 @@ import picocli.CommandLine.Spec;
         description = "Creates certificates for a cluster.",
         subcommands = CertsCommand.Init.class,
         footer = {"", "Example: rollcall certs init --hosts n1,n2,n3,10.0.0.1,10.0.0.2,10.0.0.3"})
-final class CertsCommand implements Runnable {
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
-
-    @Override
-    public void run() {
-        throw new ParameterException(spec.commandLine(), "Missing subcommand: init");
-    }
+final class CertsCommand {
 
     @Command(
             name = "init",

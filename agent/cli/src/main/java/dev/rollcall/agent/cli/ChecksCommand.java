@@ -1,8 +1,8 @@
 package dev.rollcall.agent.cli;
 
-import static dev.rollcall.agent.cli.JsonResponse.text;
-
+import dev.rollcall.agent.cli.http.RegisteredNames;
 import dev.rollcall.net.text.PlainText;
+import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
@@ -37,20 +37,20 @@ final class ChecksCommand extends RemoteCommand {
         AgentHttp http = agentHttp();
         JsonArray results = new JsonArray();
         int exit = 0;
-        for (InstanceName instance : name.hasId() ? List.of(name) : instances(http, name)) {
-            JsonObject result =
-                    new JsonObject().put("service", instance.service()).put("id", instance.id());
+        for (JsonReader instance : instances(http, name)) {
+            JsonObject result = JsonObject.of("service", name.label(), "id", instance.text("id"));
+            String path = new InstanceName(name.service(), instance.text("id")).path() + "/checks";
             try {
-                result.mergeIn(
-                        new JsonObject(http.get(instance.path() + "/checks", "checks", AgentHttp.OWNER_TIMEOUT)));
-                print(instance, JsonResponse.list(result, "checks"));
+                JsonReader response = http.send("GET", path, "", "checks", AgentHttp.OWNER_TIMEOUT);
+                result.mergeIn(response.source());
+                print(RegisteredNames.instance(instance), response.children("checks"));
             } catch (CommandException e) {
                 // A refused caller would be refused for the other instances too.
                 if (name.hasId() || e.httpStatus() == 401 || e.httpStatus() == 403) {
                     throw e;
                 }
                 result.put("error", e.line());
-                err().println("rollcall: " + PlainText.escape(instance.id() + ": " + e.line()));
+                report(RegisteredNames.instance(instance) + ": " + e.line());
                 exit = 1;
             }
             results.add(result);
@@ -61,9 +61,10 @@ final class ChecksCommand extends RemoteCommand {
         return exit;
     }
 
-    private static List<InstanceName> instances(AgentHttp http, InstanceName name) {
-        List<JsonObject> all =
-                JsonResponse.list(new JsonObject(http.get(name.servicePath() + "?all=true", "instances")), "instances");
+    private static List<JsonReader> instances(AgentHttp http, InstanceName name) {
+        List<JsonReader> all = name.hasId()
+                ? List.of(new JsonReader(JsonObject.of("id", name.id())))
+                : http.list(name.servicePath() + "?all=true", "instances");
         if (all.isEmpty()) {
             throw new CommandException("no instance of '" + name + "' is registered");
         }
@@ -71,21 +72,19 @@ final class ChecksCommand extends RemoteCommand {
             throw new CommandException("'" + name + "' has " + all.size() + " instances, name one: rollcall instances "
                     + name + " lists the IDs");
         }
-        return all.stream()
-                .map(instance -> new InstanceName(name.service(), text(instance, "id")))
-                .toList();
+        return all;
     }
 
-    private void print(InstanceName instance, List<JsonObject> checks) {
+    private void print(String instance, List<JsonReader> checks) {
         if (json()) {
             return;
         }
         if (checks.isEmpty()) {
-            out().println(PlainText.escape(instance.id() + ": no checks"));
+            out().println(PlainText.escape(instance + ": no checks"));
         }
-        for (JsonObject check : checks) {
-            out().println(PlainText.escape(instance.id() + ": " + InstanceTable.checkState(check)));
-            text(check, "output").strip().lines().forEach(line -> out().println("    " + line));
+        for (JsonReader check : checks) {
+            out().println(PlainText.escape(instance + ": " + InstanceTable.checkState(check)));
+            check.text("output").strip().lines().forEach(line -> out().println("    " + line));
         }
         out().flush();
     }

@@ -6,8 +6,10 @@ import dev.rollcall.agent.cli.help.CommandTree;
 import dev.rollcall.agent.cli.help.CompletionCommand;
 import dev.rollcall.agent.cli.help.Overview;
 import dev.rollcall.agent.cli.help.Suggestions;
+import dev.rollcall.agent.cli.migrate.CopyException;
 import dev.rollcall.net.text.PlainText;
 import dev.rollcall.net.text.TextFile;
+import dev.rollcall.registry.model.InvalidServiceException;
 import java.io.File;
 import java.io.PrintStream;
 import java.io.PrintWriter;
@@ -173,8 +175,7 @@ public final class Commands implements CommandRunner {
                     return USAGE;
                 })
                 .setExecutionExceptionHandler((failure, command, result) -> {
-                    String line = failure instanceof CommandException expected ? expected.line() : failure.toString();
-                    errors.println("rollcall: " + PlainText.escape(line));
+                    errors.println("rollcall: " + PlainText.escape(describe(failure)));
                     return 1;
                 })
                 .execute(args.toArray(String[]::new));
@@ -208,6 +209,14 @@ public final class Commands implements CommandRunner {
         return exit;
     }
 
+    private static String describe(Exception failure) {
+        if (failure instanceof InvalidServiceException) {
+            return "the response is not valid: " + failure.getMessage();
+        }
+        boolean expected = failure instanceof CommandException || failure instanceof CopyException;
+        return expected ? String.valueOf(failure.getMessage()) : failure.toString();
+    }
+
     private static String unknown(CommandLine commands, String name) {
         if (OPTIONAL.containsKey(name)) {
             return name + " is not installed: " + OPTIONAL.get(name);
@@ -216,6 +225,10 @@ public final class Commands implements CommandRunner {
     }
 
     private static String explain(CommandLine.ParameterException wrong) {
+        Set<String> subcommands = wrong.getCommandLine().getSubcommands().keySet();
+        if ("Missing required subcommand".equals(wrong.getMessage())) {
+            return "Missing subcommand: " + String.join(", ", subcommands) + advice(wrong.getCommandLine(), "");
+        }
         List<String> unmatched = wrong.getCommandLine().getUnmatchedArguments();
         return firstLine(wrong.getMessage())
                 + advice(wrong.getCommandLine(), unmatched.isEmpty() ? "" : unmatched.get(0));

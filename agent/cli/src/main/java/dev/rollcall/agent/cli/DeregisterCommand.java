@@ -1,6 +1,8 @@
 package dev.rollcall.agent.cli;
 
-import io.vertx.core.json.JsonObject;
+import dev.rollcall.agent.cli.http.HttpCall;
+import dev.rollcall.net.text.Labels;
+import dev.rollcall.registry.model.JsonReader;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -28,17 +30,15 @@ final class DeregisterCommand extends RemoteCommand {
         InstanceName name = InstanceName.parse(this, service, id);
         AgentHttp http = agentHttp();
         String instance = name.hasId() ? name.id() : onlyId(http, name.service());
-        http.delete("/v1/external/" + InstanceName.encode(name.service()) + "/" + InstanceName.encode(instance), null);
-        printResult(
-                new JsonObject().put("service", name.service()).put("id", instance),
-                name.service() + "/" + instance + " is deregistered");
+        String path = "/v1/external/" + name.label() + "/" + HttpCall.escape(instance);
+        JsonReader removed = http.send("DELETE", path, "", "id", AgentHttp.OWNER_TIMEOUT);
+        printResult(removed.source(), name.service() + "/" + instance + " is deregistered");
         return 0;
     }
 
     private static String onlyId(AgentHttp http, String service) {
-        JsonObject list = new JsonObject(http.get("/v1/external?service=" + InstanceName.encode(service), "instances"));
-        List<String> ids = JsonResponse.list(list, "instances").stream()
-                .map(instance -> JsonResponse.text(instance, "id"))
+        List<String> ids = http.list("/v1/external?service=" + Labels.of(service), "instances").stream()
+                .map(instance -> instance.text("id"))
                 .toList();
         if (ids.isEmpty()) {
             throw new CommandException("'" + service + "' has no external instance: an instance with an agent ends"

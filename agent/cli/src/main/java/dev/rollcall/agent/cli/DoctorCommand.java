@@ -78,7 +78,7 @@ final class DoctorCommand extends RemoteCommand {
     }
 
     private List<CheckOutcome> examine() {
-        AgentApi api = agentHttp().api();
+        AgentApi api = agentHttp();
         List<CheckOutcome> checks = checks(api);
         if (checks.stream().noneMatch(CheckOutcome::mayBeTransient)) {
             return checks;

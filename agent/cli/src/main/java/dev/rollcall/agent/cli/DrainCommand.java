@@ -1,9 +1,9 @@
 package dev.rollcall.agent.cli;
 
-import static dev.rollcall.agent.cli.JsonResponse.text;
-
 import dev.rollcall.agent.base.Booleans;
-import dev.rollcall.net.text.PlainText;
+import dev.rollcall.agent.cli.http.RegisteredNames;
+import dev.rollcall.net.text.Labels;
+import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
@@ -83,14 +83,15 @@ final class DrainCommand extends RemoteCommand {
             throw usage("--until-restart takes no ID, --undo, --reason, --for or --until");
         }
         if (name != null && name.hasId()) {
-            JsonObject instance = override(agentHttp(), name, request, wait);
-            printResult(instance, InstanceTable.of(name.service(), List.of(instance)));
+            JsonReader instance = override(agentHttp(), name, request, wait);
+            printResult(instance.source(), InstanceTable.of(List.of(instance), false));
             if (undo) {
-                warnIfStillDraining(name.service(), instance);
+                warnIfStillDraining(instance);
             }
-        } else if (endpoints().size() != 1) {
-            throw usage("drain needs exactly one agent: set --endpoints");
-        } else if (override.isGiven()) {
+            return 0;
+        }
+        requireOneAgent();
+        if (override.isGiven()) {
             overrideOwn(request);
         } else {
             drainOwn(untilRestart || (!undo && untilRestartByDefault()));
@@ -107,30 +108,28 @@ final class DrainCommand extends RemoteCommand {
         return value;
     }
 
-    private static JsonObject override(AgentHttp http, InstanceName name, JsonObject request, boolean wait) {
+    private static JsonReader override(AgentHttp http, InstanceName name, JsonObject request, boolean wait) {
         String path = name.path() + "/override" + (wait ? "?wait=true" : "");
-        return new JsonObject(http.post(path, request.encode(), "id", wait ? WAIT_TIMEOUT : AgentHttp.OWNER_TIMEOUT));
+        return http.send("POST", path, request.encode(), "id", wait ? WAIT_TIMEOUT : AgentHttp.OWNER_TIMEOUT);
     }
 
     /** Changes the instances of the agent with overrides, which have a reason and an end. */
     private void overrideOwn(JsonObject request) {
         AgentHttp http = agentHttp();
-        List<InstanceName> own =
-                JsonResponse.list(new JsonObject(http.get("/v1/agent", "services")), "services").stream()
-                        .filter(local -> !InstanceTable.isExternal(local))
-                        .map(local -> new InstanceName(text(local, "service"), text(local, "id")))
-                        .filter(local -> service == null || local.service().equals(service))
-                        .toList();
+        List<InstanceName> own = http.list("/v1/agent", "services").stream()
+                .filter(local -> !local.flag("external") && isSelected(local))
+                .map(InstanceName::of)
+                .toList();
         if (own.isEmpty()) {
             throw new CommandException(
                     "this agent has no instance" + (service == null ? "" : " of '" + service + "'") + elsewhere());
         }
-        List<JsonObject> drained = new ArrayList<>();
+        List<JsonReader> drained = new ArrayList<>();
         for (InstanceName name : own) {
             try {
                 // All have the same drain delay, so it is enough to wait for the last one.
                 boolean last = drained.size() == own.size() - 1;
-                drained.add(override(http, name, request, wait && last).put("service", name.service()));
+                drained.add(override(http, name, request, wait && last));
             } catch (CommandException e) {
                 throw drained.isEmpty()
                         ? e
@@ -138,10 +137,14 @@ final class DrainCommand extends RemoteCommand {
                                 name + ": " + e.line() + "; already changed: " + own.subList(0, drained.size()));
             }
         }
-        printResult(new JsonObject().put("services", new JsonArray(drained)), InstanceTable.of("", drained));
-        if (undo) {
-            warnOfRemainingDrains(drained);
-        }
+        JsonArray records =
+                new JsonArray(drained.stream().map(JsonReader::source).toList());
+        printResult(JsonObject.of("services", records), InstanceTable.of(drained, true));
+        warnOfRemainingDrains(drained);
+    }
+
+    private boolean isSelected(JsonReader instance) {
+        return service == null || Labels.of(service).equals(instance.text("service"));
     }
 
     private String elsewhere() {
@@ -153,7 +156,7 @@ final class DrainCommand extends RemoteCommand {
     private void drainOwn(boolean endsWithAgent) {
         JsonObject request = new JsonObject();
         if (service != null) {
-            request.put("service", service);
+            request.put("service", Labels.of(service));
         }
         if (undo) {
             request.put("undo", true);
@@ -161,64 +164,59 @@ final class DrainCommand extends RemoteCommand {
         if (endsWithAgent) {
             request.put("untilRestart", true);
         }
-        String body;
+        String path = "/v1/agent/drain" + (wait ? "?wait=true" : "");
+        JsonReader result;
         try {
-            body = agentHttp()
-                    .post(
-                            "/v1/agent/drain" + (wait ? "?wait=true" : ""),
-                            request.encode(),
-                            "services",
-                            wait ? WAIT_TIMEOUT : TIMEOUT);
+            result = agentHttp().send("POST", path, request.encode(), "services", wait ? WAIT_TIMEOUT : TIMEOUT);
         } catch (CommandException e) {
             if (endsWithAgent && e.httpStatus() == 400) {
                 // The caller is about to stop its service, so a drain that lasts is better than none.
-                err().println(
-                                "rollcall: this agent is older than 0.3.0, so the drain may outlast its restart: end it with 'rollcall drain --undo'");
+                report(
+                        "this agent is older than 0.3.0, so the drain may outlast its restart: end it with 'rollcall drain --undo'");
                 drainOwn(false);
                 return;
             }
             throw e.httpStatus() == 404 && service != null ? new CommandException(e.line() + elsewhere()) : e;
         }
-        List<JsonObject> instances = JsonResponse.list(new JsonObject(body), "services");
-        Table table = new Table("SERVICE", "ID", "STATUS", "STATE");
-        for (JsonObject each : instances) {
-            table.row(text(each, "service"), text(each, "id"), text(each, "status"), text(each, "state"));
+        List<JsonReader> instances = result.children("services");
+        Table table = new Table("SERVICE", "ID", "STATUS", "STATE", "REGISTERED ID");
+        for (JsonReader each : instances) {
+            table.row(
+                    RegisteredNames.service(each),
+                    each.text("id"),
+                    each.text("status"),
+                    each.text("state"),
+                    each.text("registeredId"));
         }
-        out().println(json() ? body : String.join("\n", table.lines()));
+        printResult(result.source(), table.omitEmpty("REGISTERED ID").text());
         out().flush();
-        if (undo) {
-            warnOfRemainingDrains(instances);
-        }
+        warnOfRemainingDrains(instances);
     }
 
     /** A script that restarts a service and calls {@code --undo} must not end the drain that an operator has set. */
-    private void warnOfRemainingDrains(List<JsonObject> own) {
-        List<JsonObject> undone = own.stream()
-                .filter(instance -> service == null || service.equals(text(instance, "service")))
-                .toList();
-        undone.forEach(instance -> warnIfStillDraining(text(instance, "service"), instance));
-        String name = service;
-        if (name == null) {
+    private void warnOfRemainingDrains(List<JsonReader> own) {
+        if (!undo) {
             return;
         }
-        List<String> ids = undone.stream().map(instance -> text(instance, "id")).toList();
+        List<JsonReader> undone = own.stream().filter(this::isSelected).toList();
+        undone.forEach(this::warnIfStillDraining);
+        if (service == null) {
+            return;
+        }
+        List<String> ids = undone.stream().map(instance -> instance.text("id")).toList();
         try {
-            JsonResponse.list(
-                            new JsonObject(agentHttp().get("/v1/services/" + name + "?all=true", "instances")),
-                            "instances")
-                    .stream()
-                    .filter(instance -> !ids.contains(text(instance, "id")))
-                    .forEach(instance -> warnIfStillDraining(name, instance));
+            agentHttp().list("/v1/services/" + Labels.of(service) + "?all=true", "instances").stream()
+                    .filter(instance -> !ids.contains(instance.text("id")))
+                    .forEach(this::warnIfStillDraining);
         } catch (CommandException e) {
-            err().println("rollcall: cannot tell whether instances at other agents stay drained: "
-                    + PlainText.escape(e.line()));
+            report("cannot tell whether instances at other agents stay drained: " + e.line());
         }
     }
 
-    private void warnIfStillDraining(String serviceName, JsonObject instance) {
-        InstanceName name = new InstanceName(serviceName, text(instance, "id"));
-        if (text(instance, "status").equals("draining")) {
-            err().println("rollcall: " + name + " is still draining: rollcall drain " + name
+    private void warnIfStillDraining(JsonReader instance) {
+        InstanceName name = InstanceName.of(instance);
+        if (instance.text("status").equals("draining")) {
+            report(name + " is still draining: rollcall drain " + name
                     + " --undo, or end the maintenance mode of its agent");
         }
     }

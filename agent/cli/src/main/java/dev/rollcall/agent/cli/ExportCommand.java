@@ -3,7 +3,6 @@ package dev.rollcall.agent.cli;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.cli.migrate.CopyException;
 import dev.rollcall.agent.cli.migrate.EtcdExport;
 import dev.rollcall.agent.cli.migrate.EtcdStore;
 import dev.rollcall.agent.cli.migrate.Messages;
@@ -24,24 +23,14 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "export",
         description = "Copies the store into an empty etcd.",
         subcommands = ExportCommand.Etcd.class,
         footer = {"", "Example: rollcall export etcd --to http://10.0.0.5:2379"})
-final class ExportCommand implements Runnable {
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
-
-    @Override
-    public void run() {
-        throw new ParameterException(spec.commandLine(), "Missing subcommand: etcd");
-    }
+final class ExportCommand {
 
     @Command(
             name = "etcd",
@@ -121,8 +110,6 @@ final class ExportCommand implements Runnable {
                                 wholeTtl,
                                 new Messages(err()))
                         .run(this::password));
-            } catch (CopyException e) {
-                throw new CommandException(String.valueOf(e.getMessage()));
             }
         }
 

@@ -1,7 +1,6 @@
 package dev.rollcall.agent.cli;
 
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
+import dev.rollcall.agent.cli.http.HttpCall;
 import picocli.CommandLine.Option;
 
 /** The {@code --filter} option of commands that list instances. */
@@ -14,10 +13,7 @@ final class FilterOption {
 
     /** Adds the filter to a request path. */
     String addTo(String path) {
-        return isGiven()
-                ? path + (path.contains("?") ? "&" : "?") + "filter="
-                        + URLEncoder.encode(expression, StandardCharsets.UTF_8)
-                : path;
+        return isGiven() ? path + (path.contains("?") ? "&" : "?") + "filter=" + HttpCall.escape(expression) : path;
     }
 
     boolean isGiven() {

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.net.text.PlainText;
+import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -29,16 +30,14 @@ final class HandoverCommand extends RemoteCommand {
 
     @Override
     public Integer call() {
-        if (endpoints().size() != 1) {
-            throw usage("handover needs exactly one agent: set --endpoints");
-        }
+        requireOneAgent();
         if (undo && duration != null) {
             throw usage("--undo takes no --for");
         }
         JsonObject request = duration != null ? JsonObject.of("for", duration) : JsonObject.of("undo", undo);
-        JsonObject result;
+        JsonReader result;
         try {
-            result = new JsonObject(agentHttp().post("/v1/agent/handover", request.encode(), "agent", TIMEOUT));
+            result = agentHttp().send("POST", "/v1/agent/handover", request.encode(), "agent", TIMEOUT);
         } catch (CommandException e) {
             throw switch (e.httpStatus()) {
                 case 400 -> usage(e.line());
@@ -48,13 +47,13 @@ final class HandoverCommand extends RemoteCommand {
                 default -> e;
             };
         }
-        String agent = result.getString("agent");
+        String agent = result.text("agent");
         printResult(
-                result,
+                result.source(),
                 PlainText.escape(
                         undo
                                 ? "the next stop of " + agent + " drains its instances"
-                                : "stop and start " + agent + " before " + result.getString("until")
+                                : "stop and start " + agent + " before " + result.text("until")
                                         + ": its instances stay listed until then"));
         return 0;
     }

@@ -1,13 +1,12 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.agent.cli.http.HttpCall;
+import dev.rollcall.agent.cli.http.RegisteredNames;
+import dev.rollcall.net.text.Labels;
+import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -51,17 +50,15 @@ final class HistoryCommand extends RemoteCommand {
         if (limit < 1) {
             throw usage("--limit must be at least 1");
         }
-        JsonObject history = read();
-        if (Boolean.TRUE.equals(history.getValue("stale"))) {
-            err().println("rollcall: the latest events may be missing: the agent has lost contact with the quorum");
-            err().flush();
+        JsonReader history = read();
+        if (history.flag("stale")) {
+            report("the latest events may be missing: the agent has lost contact with the quorum");
         }
-        List<JsonObject> events = JsonResponse.list(history, "events");
+        List<JsonReader> events = history.children("events");
         if (json()) {
-            out().println(history.encode());
+            out().println(history.source().encode());
         } else if (events.isEmpty()) {
-            err().println("rollcall: no events" + (service.isEmpty() ? "" : " of '" + service + "'"));
-            err().flush();
+            report("no events" + (service.isEmpty() ? "" : " of '" + service + "'"));
         } else {
             print(events);
         }
@@ -69,32 +66,28 @@ final class HistoryCommand extends RemoteCommand {
     }
 
     /** Reads as many pages as the limit needs, and returns them as one response. */
-    private JsonObject read() {
+    private JsonReader read() {
         AgentHttp http = agentHttp();
         JsonArray events = new JsonArray();
-        String path = (service.isEmpty() ? "/v1/history?" : "/v1/services/" + encode(service) + "/history?")
+        String path = (service.isEmpty() ? "/v1/history?" : "/v1/services/" + Labels.of(service) + "/history?")
                 + parameter("instance", instance)
                 + parameter("since", absolute(since))
                 + parameter("until", absolute(until));
         String before = "";
         while (true) {
             String page = "limit=" + Math.min(PAGE, limit - events.size());
-            JsonObject response = new JsonObject(http.get(path + parameter("before", before) + page, "events"));
-            JsonResponse.list(response, "events").forEach(events::add);
-            Object next = response.getValue("next");
+            JsonReader response = http.get(path + parameter("before", before) + page, "events");
+            response.children("events").forEach(event -> events.add(event.source()));
+            Object next = response.source().getValue("next");
             if (next == null || events.size() >= limit) {
-                return response.put("events", events);
+                return new JsonReader(response.source().put("events", events));
             }
             before = next.toString();
         }
     }
 
     private static String parameter(String name, String value) {
-        return value.isEmpty() ? "" : name + "=" + encode(value) + "&";
-    }
-
-    private static String encode(String text) {
-        return URLEncoder.encode(text, StandardCharsets.UTF_8);
+        return value.isEmpty() ? "" : name + "=" + HttpCall.escape(value) + "&";
     }
 
     /** Converts a local time, which only this host can interpret. The agent parses all other times. */
@@ -103,41 +96,28 @@ final class HistoryCommand extends RemoteCommand {
         return local == null ? text : Long.toString(local.toEpochMilli());
     }
 
-    private void print(List<JsonObject> events) {
-        List<String> headings = new ArrayList<>(List.of("TIME", "INSTANCE", "EVENT", "AGENT", "REASON"));
-        if (service.isEmpty()) {
-            headings.add(1, "SERVICE");
+    private void print(List<JsonReader> events) {
+        Table table = new Table("TIME", "SERVICE", "INSTANCE", "EVENT", "AGENT", "USER", "REGISTERED ID", "REASON");
+        for (JsonReader event : events) {
+            table.row(
+                    (event.flag("late") ? "~" : "") + Times.local(event.text("time")),
+                    service.isEmpty() ? RegisteredNames.service(event) : "",
+                    event.text("instance"),
+                    event.text("event"),
+                    event.text("agent"),
+                    event.text("user"),
+                    event.text("registeredId"),
+                    reason(event));
         }
-        boolean users = events.stream().anyMatch(event -> event.containsKey("user"));
-        if (users) {
-            headings.add(headings.size() - 1, "USER");
-        }
-        Table table = new Table(headings.toArray(String[]::new));
-        for (JsonObject event : events) {
-            List<@Nullable Object> cells = new ArrayList<>();
-            cells.add((Boolean.TRUE.equals(event.getValue("late")) ? "~" : "") + Times.local(event.getString("time")));
-            if (service.isEmpty()) {
-                cells.add(event.getString("service"));
-            }
-            cells.add(event.getString("instance"));
-            cells.add(event.getString("event"));
-            cells.add(event.getString("agent"));
-            if (users) {
-                cells.add(event.getString("user", ""));
-            }
-            cells.add(reason(event));
-            table.row(cells.toArray());
-        }
-        table.print(out());
+        table.omitEmpty("SERVICE", "USER", "REGISTERED ID").print(out());
     }
 
-    private static String reason(JsonObject event) {
-        String reason = event.getString("reason", "");
-        Object count = event.getValue("count");
-        if (count == null) {
+    private static String reason(JsonReader event) {
+        String reason = event.text("reason");
+        if (!event.has("count")) {
             return reason;
         }
-        return "last of " + count + " changes until " + Times.local(event.getString("until"))
+        return "last of " + event.number("count") + " changes until " + Times.local(event.text("until"))
                 + (reason.isEmpty() ? "" : ": " + reason);
     }
 }

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.base.Booleans;
+import dev.rollcall.agent.cli.http.HttpCall;
 import dev.rollcall.agent.cli.migrate.ConsulApi;
 import dev.rollcall.agent.cli.migrate.ConsulImport;
 import dev.rollcall.agent.cli.migrate.CopyException;
@@ -21,7 +22,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 @Command(
@@ -34,14 +34,7 @@ import picocli.CommandLine.Spec;
             "",
             "Example: rollcall import consul --from 10.0.0.7:8500"
         })
-final class ImportCommand implements Runnable {
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
-
-    @Override
-    public void run() {
-        throw new ParameterException(spec.commandLine(), "Missing subcommand: consul");
-    }
+final class ImportCommand {
 
     @Command(
             name = "consul",
@@ -132,14 +125,8 @@ final class ImportCommand implements Runnable {
                     throw usage(scope + " is set, but only the default one can be copied: unset it");
                 }
             }
-            ImportReport report;
-            try {
-                ConsulApi consul = new ConsulApi("Consul", address(), headers(), datacenter);
-                report = new ConsulImport(consul, agent(), prefix.replaceFirst("^/", ""), overwrite, dryRun)
-                        .run(new Messages(err()));
-            } catch (CopyException e) {
-                throw new CommandException(String.valueOf(e.getMessage()));
-            }
+            ImportReport report = new ConsulImport(consul(), agent(), prefix.replaceFirst("^/", ""), overwrite, dryRun)
+                    .run(new Messages(err()));
             printResult(
                     report.json().put("dryRun", dryRun),
                     report.text(dryRun) + (dryRun ? "\ndry run: nothing was written" : ""));
@@ -153,14 +140,10 @@ final class ImportCommand implements Runnable {
 
         /** The first endpoint at which an agent responds. */
         private ConsulApi agent() {
-            String token = token();
+            HttpCall.Client client = new HttpCall.Client(tls(), token());
             List<String> problems = new ArrayList<>();
             for (Endpoint endpoint : endpoints()) {
-                ConsulApi api = new ConsulApi(
-                        "the agent",
-                        new ConsulApi.Address(endpoint, "", tls(), null),
-                        token == null ? Map.of() : Map.of("Authorization", "Bearer " + token),
-                        null);
+                ConsulApi api = new ConsulApi("the agent", client, endpoint, "", null);
                 try {
                     if (api.isRollcall()) {
                         return api;
@@ -189,7 +172,7 @@ final class ImportCommand implements Runnable {
             return on;
         }
 
-        private ConsulApi.Address address() {
+        private ConsulApi consul() {
             Matcher parts =
                     ADDRESS.matcher(Objects.requireNonNullElse(given(from, "CONSUL_HTTP_ADDR"), "127.0.0.1:8500"));
             if (!parts.matches()) {
@@ -217,12 +200,12 @@ final class ImportCommand implements Runnable {
                     given(certificate, "CONSUL_CLIENT_CERT"),
                     given(key, "CONSUL_CLIENT_KEY"),
                     !isOn("CONSUL_HTTP_SSL_VERIFY", true));
+            HttpCall.Client client = new HttpCall.Client(
+                    https ? options.credentials() : null, given(serverName, "CONSUL_TLS_SERVER_NAME"), headers());
             try {
-                return new ConsulApi.Address(
-                        Endpoint.parse((https ? "https://" : "") + host),
-                        Objects.requireNonNullElse(parts.group(3), ""),
-                        https ? options.credentials() : null,
-                        given(serverName, "CONSUL_TLS_SERVER_NAME"));
+                Endpoint endpoint = Endpoint.parse((https ? "https://" : "") + host);
+                return new ConsulApi(
+                        "Consul", client, endpoint, Objects.requireNonNullElse(parts.group(3), ""), datacenter);
             } catch (IllegalArgumentException e) {
                 throw usage("--from: " + e.getMessage());
             }

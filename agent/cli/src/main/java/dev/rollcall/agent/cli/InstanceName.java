@@ -1,7 +1,9 @@
 package dev.rollcall.agent.cli;
 
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
+import dev.rollcall.agent.cli.http.HttpCall;
+import dev.rollcall.agent.cli.http.RegisteredNames;
+import dev.rollcall.net.text.Labels;
+import dev.rollcall.registry.model.JsonReader;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,20 +28,35 @@ record InstanceName(String service, String id) {
         return new InstanceName(parts[0], parts.length == 2 ? parts[1] : "");
     }
 
+    /** Like {@link #parse}, for a command that takes no ID. */
+    static InstanceName ofService(RemoteCommand command, String service) {
+        InstanceName name = parse(command, service, null);
+        if (name.hasId()) {
+            throw command.usage(command.name() + " is for a service, not for an instance: omit /" + name.id());
+        }
+        return name;
+    }
+
+    /** Names the instance of a record by its label, because several agents can have the same registered ID. */
+    static InstanceName of(JsonReader instance) {
+        return new InstanceName(RegisteredNames.service(instance), instance.text("id"));
+    }
+
     boolean hasId() {
         return !id.isEmpty();
     }
 
+    /** Returns the label of the service, which agents of all releases take. */
+    String label() {
+        return Labels.of(service);
+    }
+
     String servicePath() {
-        return "/v1/services/" + encode(service);
+        return "/v1/services/" + label();
     }
 
     String path() {
-        return servicePath() + "/instances/" + encode(id);
-    }
-
-    static String encode(String text) {
-        return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+        return servicePath() + "/instances/" + HttpCall.escape(id);
     }
 
     @Override

@@ -1,14 +1,12 @@
 package dev.rollcall.agent.cli;
 
-import static dev.rollcall.agent.cli.JsonResponse.text;
-
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
+import dev.rollcall.net.text.Labels;
+import dev.rollcall.registry.model.JsonReader;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -41,45 +39,38 @@ final class InstancesCommand extends RemoteCommand {
             description = "keeps the table up to date until interrupted; as JSON, prints one line for each change")
     private boolean watch;
 
-    /** The response of the agent, with the results of its own checks. */
-    private record Listing(JsonObject body, List<JsonObject> instances, List<String> warnings) {}
-
     @Override
     public Integer call() {
         if (watch) {
             new LiveView(out(), err(), json()).follow(this::frame);
             return 0;
         }
-        Listing listing = read();
-        listing.warnings().forEach(warning -> err().println("rollcall: " + warning));
-        if (json() || !listing.instances().isEmpty()) {
+        JsonReader listing = read(this::report);
+        boolean none = listing.children("instances").isEmpty();
+        if (json() || !none) {
             out().println(format(listing));
         }
-        if (listing.instances().isEmpty()) {
+        if (none) {
             throw new CommandException(none());
         }
         return 0;
     }
 
-    private Listing read() {
+    /** Returns the response of the agent, with the results of its own checks. */
+    private JsonReader read(Consumer<String> warnings) {
         AgentHttp http = agentHttp();
-        String path = service.isEmpty()
-                ? "/v1/instances"
-                : "/v1/services/" + URLEncoder.encode(service, StandardCharsets.UTF_8) + "?all=true";
-        AgentHttp.Lookup lookup = http.lookup(filter.addTo(path), "instances");
-        JsonObject body = new JsonObject(lookup.body());
-        List<JsonObject> instances = JsonResponse.list(body, "instances");
-        if (!instances.isEmpty()) {
-            addChecks(instances, http);
-        }
-        return new Listing(body, instances, lookup.warnings(body));
+        String path = service.isEmpty() ? "/v1/instances" : "/v1/services/" + Labels.of(service) + "?all=true";
+        JsonReader listing = http.lookup(filter.addTo(path), "instances", warnings);
+        addChecks(listing.children("instances"), http);
+        return listing;
     }
 
-    private String format(Listing listing) {
+    private String format(JsonReader listing) {
         if (json()) {
-            return listing.body().encode();
+            return listing.source().encode();
         }
-        return listing.instances().isEmpty() ? none() : InstanceTable.of(service, listing.instances());
+        List<JsonReader> instances = listing.children("instances");
+        return instances.isEmpty() ? none() : InstanceTable.of(instances, service.isEmpty());
     }
 
     private String none() {
@@ -88,9 +79,10 @@ final class InstancesCommand extends RemoteCommand {
     }
 
     private LiveView.Frame frame() {
-        Listing listing;
+        List<String> warnings = new ArrayList<>();
+        JsonReader listing;
         try {
-            listing = read();
+            listing = read(warnings::add);
         } catch (CommandException e) {
             if (e.httpStatus() == 401) {
                 forgetToken();
@@ -98,41 +90,42 @@ final class InstancesCommand extends RemoteCommand {
             throw e;
         }
         Map<String, Integer> statuses = new TreeMap<>();
-        listing.instances().forEach(instance -> statuses.merge(text(instance, "status"), 1, Integer::sum));
+        listing.children("instances").forEach(instance -> statuses.merge(instance.text("status"), 1, Integer::sum));
         StringBuilder summary = new StringBuilder();
         statuses.forEach((status, count) -> summary.append(count + " " + status + ", "));
-        return new LiveView.Frame(format(listing), summary + "Ctrl-C ends", String.join("; ", listing.warnings()));
+        return new LiveView.Frame(format(listing), summary + "Ctrl-C ends", String.join("; ", warnings));
     }
 
     /** Adds the check results to the instances that the queried agent registered. */
-    private void addChecks(List<JsonObject> instances, AgentHttp http) {
-        JsonObject agent;
+    private void addChecks(List<JsonReader> instances, AgentHttp http) {
+        List<JsonReader> own;
         try {
-            agent = new JsonObject(http.get("/v1/agent", "services"));
+            own = instances.isEmpty() ? List.of() : http.list("/v1/agent", "services");
         } catch (CommandException unknown) {
             return; // The list is complete without check results.
         }
-        for (JsonObject local : JsonResponse.list(agent, "services")) {
-            for (JsonObject instance : instances) {
-                if (sameRecord(instance, local) && local.getValue("checks") instanceof JsonArray checks) {
-                    addNames(JsonResponse.list(instance, "checks"), JsonResponse.list(checks));
-                    instance.put("checks", checks);
+        for (JsonReader local : own) {
+            for (JsonReader instance : instances) {
+                if (sameRecord(instance, local) && local.has("checks")) {
+                    addNames(instance.children("checks"), local.children("checks"));
+                    instance.source().put("checks", local.source().getValue("checks"));
                 }
             }
         }
     }
 
     /** The record has the names of the checks, in the same order. */
-    private static void addNames(List<JsonObject> ofRecord, List<JsonObject> ofAgent) {
+    private static void addNames(List<JsonReader> ofRecord, List<JsonReader> ofAgent) {
         for (int i = 0; i < ofAgent.size() && ofRecord.size() == ofAgent.size(); i++) {
-            ofAgent.get(i).put("name", text(ofRecord.get(i), "name"));
+            ofAgent.get(i).source().put("name", ofRecord.get(i).text("name"));
         }
     }
 
     /** Whether the queried agent wrote the instance's record, rather than another agent that uses the same ID. */
-    private boolean sameRecord(JsonObject instance, JsonObject local) {
-        return (service.isEmpty() ? text(instance, "service") : service).equals(text(local, "service"))
-                && text(instance, "id").equals(text(local, "id"))
-                && InstanceTable.agentOf(instance).equals(InstanceTable.agentOf(local));
+    private static boolean sameRecord(JsonReader instance, JsonReader local) {
+        return InstanceName.of(instance).equals(InstanceName.of(local))
+                && instance.child("agent")
+                        .text("id")
+                        .equals(local.child("agent").text("id"));
     }
 }

@@ -1,7 +1,6 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.base.GoDuration;
-import dev.rollcall.net.text.PlainText;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
@@ -66,9 +65,5 @@ abstract class LastingCommand extends RemoteCommand {
                 forgetToken();
             }
         }
-    }
-
-    final void report(String line) {
-        err().println("rollcall: " + PlainText.escape(line));
     }
 }

@@ -51,7 +51,8 @@ final class LocalRegistration implements Registration {
 
     /** A second command with the same ID would deregister the instance of the first one when it ends. */
     private void requireUnused() {
-        JsonObject checks = command.request(http -> new JsonObject(http.get("/v1/agent/checks", AgentHttp.OBJECT)));
+        JsonObject checks =
+                command.request(http -> http.get("/v1/agent/checks", null).source());
         Matcher owner =
                 OWNER.matcher(checks.getJsonObject(checkId, new JsonObject()).getString("Notes", ""));
         if (owner.matches()
@@ -69,7 +70,8 @@ final class LocalRegistration implements Registration {
     }
 
     private void register(String status) {
-        JsonObject self = command.request(http -> new JsonObject(http.get("/v1/agent/self", "Member")));
+        JsonObject self =
+                command.request(http -> http.get("/v1/agent/self", "Member").source());
         JsonObject definition = service.definition(self.getJsonObject("Member").getString("Addr"));
         definition
                 .getJsonArray("Checks")
@@ -148,6 +150,6 @@ final class LocalRegistration implements Registration {
     }
 
     private void put(String path, String body) {
-        command.request(http -> http.put("/v1/agent/" + path, body, TIMEOUT));
+        command.request(http -> http.send("PUT", "/v1/agent/" + path, body, null, TIMEOUT));
     }
 }

@@ -99,8 +99,8 @@ final class MemberCommand {
                         && (!name.matches("[^,=]+")
                                 || members.stream()
                                         .anyMatch(other -> other.getName().equals(name)))) {
-                    err().println(
-                                    "rollcall: the new member cannot start with the printed flags: give it a name that no other member has, without ',' and '='");
+                    report(
+                            "the new member cannot start with the printed flags: give it a name that no other member has, without ',' and '='");
                 }
                 response = calls.call(EtcdMethod.MEMBER_ADD, request, MemberAddResponse.parser());
             }

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.agent.cli.http.HttpResult;
 import dev.rollcall.net.text.PlainText;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
+import dev.rollcall.registry.model.JsonReader;
 import java.util.List;
 import picocli.CommandLine.Command;
 
@@ -13,27 +13,27 @@ import picocli.CommandLine.Command;
 final class MembersCommand extends RemoteCommand {
     @Override
     public Integer call() {
-        String body = agentHttp().get("/v1/members", AgentHttp.ARRAY);
+        JsonReader body = agentHttp().get("/v1/members", HttpResult.ARRAY);
         if (json()) {
-            out().println(body);
+            out().println(body.source().getJsonArray(HttpResult.ARRAY).encode());
             return 0;
         }
         Table table = new Table("ID", "NAME", "ROLE", "LEADER", "TERM", "APPLIED", "PEER URLS", "CLIENT URLS");
-        List<JsonObject> members = JsonResponse.list(new JsonArray(body));
-        for (JsonObject member : members) {
+        List<JsonReader> members = body.children(HttpResult.ARRAY);
+        for (JsonReader member : members) {
             table.row(
-                    member.getString("id"),
-                    member.getString("name"),
-                    member.getString("role"),
-                    Boolean.TRUE.equals(member.getValue("leader")) ? "yes" : "",
-                    member.getValue("term"),
-                    member.getValue("applied"),
-                    JsonResponse.words(member, "peerUrls"),
-                    JsonResponse.words(member, "clientUrls"));
+                    member.text("id"),
+                    member.text("name"),
+                    member.text("role"),
+                    member.flag("leader") ? "yes" : "",
+                    member.source().getValue("term"),
+                    member.source().getValue("applied"),
+                    String.join(",", member.texts("peerUrls")),
+                    String.join(",", member.texts("clientUrls")));
         }
         table.print(out());
-        for (JsonObject member : members) {
-            String change = member.getString("plannedChange", "");
+        for (JsonReader member : members) {
+            String change = member.text("plannedChange");
             if (!change.isEmpty()) {
                 out().println("\nAutopilot: " + PlainText.escape(change));
             }

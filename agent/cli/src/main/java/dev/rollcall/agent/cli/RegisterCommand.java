@@ -1,5 +1,7 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.agent.cli.http.RegisteredNames;
+import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -75,12 +77,9 @@ final class RegisterCommand extends RemoteCommand {
                 .put("meta", meta.isEmpty() ? null : meta())
                 .put("weight", weight)
                 .put("checks", checks.isEmpty() ? null : checks()));
-        JsonObject registered =
-                new JsonObject(agentHttp().post("/v1/external", request.encode(), "id", AgentHttp.OWNER_TIMEOUT));
-        printResult(
-                registered,
-                registered.getValue("service") + "/" + registered.getValue("id") + " is registered, status "
-                        + registered.getValue("status"));
+        JsonReader added = agentHttp().send("POST", "/v1/external", request.encode(), "id", AgentHttp.OWNER_TIMEOUT);
+        String instance = RegisteredNames.service(added) + "/" + (name.hasId() ? name.id() : added.text("id"));
+        printResult(added.source(), instance + " is registered, status " + added.text("status"));
         return 0;
     }
 
@@ -102,10 +101,7 @@ final class RegisterCommand extends RemoteCommand {
     private JsonArray checks() {
         JsonArray all = new JsonArray();
         for (String target : checks) {
-            all.add(withoutNulls(new JsonObject()
-                    .put("target", target)
-                    .put("interval", interval)
-                    .put("timeout", timeout)));
+            all.add(withoutNulls(JsonObject.of("target", target, "interval", interval, "timeout", timeout)));
         }
         return all;
     }

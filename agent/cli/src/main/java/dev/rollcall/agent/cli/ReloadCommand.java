@@ -1,8 +1,7 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.net.text.PlainText;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
+import dev.rollcall.registry.model.JsonReader;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
@@ -20,24 +19,16 @@ final class ReloadCommand extends RemoteCommand {
 
     @Override
     public Integer call() {
-        if (endpoints().size() != 1) {
-            throw usage("reload needs exactly one agent: set --endpoints");
-        }
-        String body = agentHttp().post("/v1/agent/reload", "", "added", TIMEOUT);
-        if (json()) {
-            out().println(body);
-            return 0;
-        }
-        JsonObject result = new JsonObject(body);
-        for (Object warning : result.getJsonArray("warnings", new JsonArray())) {
-            err().println("rollcall: " + PlainText.escape(String.valueOf(warning)));
+        requireOneAgent();
+        JsonReader result = agentHttp().send("POST", "/v1/agent/reload", "", "added", TIMEOUT);
+        if (!json()) {
+            result.texts("warnings").forEach(this::report);
         }
         List<String> lines = Stream.of("added", "changed", "removed")
-                .flatMap(change ->
-                        result.getJsonArray(change, new JsonArray()).stream().map(instance -> change + " " + instance))
+                .flatMap(change -> result.texts(change).stream().map(instance -> change + " " + instance))
                 .map(PlainText::escape)
                 .toList();
-        out().println(lines.isEmpty() ? "no service has changed" : String.join("\n", lines));
+        printResult(result.source(), lines.isEmpty() ? "no service has changed" : String.join("\n", lines));
         return 0;
     }
 }

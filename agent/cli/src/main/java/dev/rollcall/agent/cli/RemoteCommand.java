@@ -122,7 +122,7 @@ public abstract class RemoteCommand implements Callable<Integer> {
             if (wrongUser && !hasUserOfEtcdctl()) {
                 throw e;
             }
-            err().println("rollcall: continuing without a user: " + PlainText.escape(String.valueOf(e.getMessage())));
+            report("continuing without a user: " + e.getMessage());
             loggedIn = true;
             return new AgentHttp(endpoints(), tls(), null);
         }
@@ -173,6 +173,17 @@ public abstract class RemoteCommand implements Callable<Integer> {
         return spec.commandLine().getErr();
     }
 
+    /** Prints a line on standard error, so that the output can still be parsed. */
+    final void report(String line) {
+        err().println("rollcall: " + PlainText.escape(line));
+    }
+
+    final void requireOneAgent() {
+        if (endpoints().size() != 1) {
+            throw usage(name() + " needs exactly one agent: set --endpoints");
+        }
+    }
+
     /** Name of the command. */
     protected final String name() {
         return spec.name();
@@ -187,7 +198,7 @@ public abstract class RemoteCommand implements Callable<Integer> {
     /** For options that etcd reads as not set if they are negative. */
     final void warnIfNegative(String option, long value) {
         if (value < 0) {
-            err().println("rollcall: " + option + " is ignored, because it is negative");
+            report(option + " is ignored, because it is negative");
         }
     }
 

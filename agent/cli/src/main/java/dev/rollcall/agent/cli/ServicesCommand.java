@@ -1,9 +1,8 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.agent.cli.http.RegisteredNames;
 import dev.rollcall.net.text.PlainText;
-import io.vertx.core.json.JsonObject;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
+import dev.rollcall.registry.model.JsonReader;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -23,47 +22,42 @@ final class ServicesCommand extends RemoteCommand {
 
     @Override
     public Integer call() {
-        AgentHttp.Lookup lookup = agentHttp().lookup(filter.addTo("/v1/services"), "services");
-        String body = lookup.body();
-        JsonObject list = new JsonObject(body);
-        lookup.warnIfUnreliable(list, err());
+        JsonReader list = agentHttp().lookup(filter.addTo("/v1/services"), "services", this::report);
         if (json()) {
-            out().println(body);
+            out().println(list.source().encode());
             return 0;
         }
-        List<JsonObject> services = JsonResponse.list(list, "services");
+        List<JsonReader> services = list.children("services");
         Table table = new Table("SERVICE", "ENDPOINTS", "INSTANCES", "SUSPECTS");
-        for (JsonObject service : services) {
+        for (JsonReader service : services) {
             table.row(
-                    service.getString("name"),
-                    service.getValue("endpoints"),
-                    service.getValue("instances"),
-                    service.getValue("suspects"));
+                    RegisteredNames.ofSummary(service),
+                    service.source().getValue("endpoints"),
+                    service.source().getValue("instances"),
+                    service.source().getValue("suspects"));
         }
         table.print(out());
-        services.stream()
-                .filter(service -> service.getValue("suspects") != null)
-                .forEach(this::explain);
+        services.stream().filter(service -> service.has("suspects")).forEach(this::explain);
         out().flush();
         services.forEach(this::warnIfCritical);
         return 0;
     }
 
-    private void warnIfCritical(JsonObject service) {
-        if (service.getValue("statuses") instanceof JsonObject statuses
-                && statuses.getValue("critical") instanceof Integer critical
-                && critical > 0) {
-            String name = service.getString("name");
-            err().println("rollcall: " + name + " has " + critical + " critical "
-                    + (critical == 1 ? "instance" : "instances") + ": see rollcall instances " + name);
+    private void warnIfCritical(JsonReader service) {
+        int critical = service.child("statuses").number("critical");
+        if (critical > 0) {
+            String name = RegisteredNames.ofSummary(service);
+            report(name + " has " + critical + " critical " + (critical == 1 ? "instance" : "instances")
+                    + ": see rollcall instances " + name);
         }
     }
 
-    private void explain(JsonObject service) {
-        String name = service.getString("name");
-        out().println(PlainText.escape(name + " is PROTECTED: " + service.getValue("suspects")
-                + " endpoints lost their registration together and are kept for up to 10 minutes;"
-                + " if they are gone: rollcall services confirm " + name));
+    private void explain(JsonReader service) {
+        String name = RegisteredNames.ofSummary(service);
+        out().println(PlainText.escape(
+                name + " is PROTECTED: " + service.source().getValue("suspects")
+                        + " endpoints lost their registration together and are kept for up to 10 minutes;"
+                        + " if they are gone: rollcall services confirm " + name));
     }
 
     @Command(
@@ -87,13 +81,11 @@ final class ServicesCommand extends RemoteCommand {
             if (parent != null && parent.filter.isGiven()) {
                 throw usage("confirm takes no --filter: it removes all suspects of the service");
             }
-            String path = "/v1/services/" + URLEncoder.encode(service, StandardCharsets.UTF_8) + "/confirm";
-            String body = agentHttp().post(path, "", "removed", TIMEOUT);
-            out().println(
-                            json()
-                                    ? body
-                                    : PlainText.escape(service + ": " + new JsonObject(body).getValue("removed")
-                                            + " suspect instances removed"));
+            String path = InstanceName.ofService(this, service).servicePath() + "/confirm";
+            JsonReader result = agentHttp().send("POST", path, "", "removed", TIMEOUT);
+            printResult(
+                    result.source(),
+                    PlainText.escape(service + ": " + result.number("removed") + " suspect instances removed"));
             return 0;
         }
     }

@@ -1,5 +1,7 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.agent.cli.http.HttpCall;
+import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -52,11 +54,10 @@ final class SetCommand extends RemoteCommand {
         }
         JsonObject request = request();
         String path = instance.path() + "/override";
-        String body = reset
-                ? agentHttp().delete(path + reasonAsQuery(request), "id")
-                : agentHttp().post(path, request.encode(), "id", AgentHttp.OWNER_TIMEOUT);
-        JsonObject changed = new JsonObject(body);
-        printResult(changed, InstanceTable.of(instance.service(), List.of(changed)));
+        JsonReader changed = reset
+                ? agentHttp().send("DELETE", path + reasonAsQuery(request), "", "id", AgentHttp.OWNER_TIMEOUT)
+                : agentHttp().send("POST", path, request.encode(), "id", AgentHttp.OWNER_TIMEOUT);
+        printResult(changed.source(), InstanceTable.of(List.of(changed), false));
         return 0;
     }
 
@@ -81,6 +82,6 @@ final class SetCommand extends RemoteCommand {
     }
 
     private static String reasonAsQuery(JsonObject request) {
-        return request.isEmpty() ? "" : "?reason=" + InstanceName.encode(request.getString("reason"));
+        return request.isEmpty() ? "" : "?reason=" + HttpCall.escape(request.getString("reason"));
     }
 }

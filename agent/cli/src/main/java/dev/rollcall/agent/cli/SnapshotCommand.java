@@ -1,9 +1,6 @@
 package dev.rollcall.agent.cli;
 
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "snapshot",
@@ -15,12 +12,4 @@ import picocli.CommandLine.Spec;
             "",
             "Example: rollcall snapshot save backup.db"
         })
-final class SnapshotCommand implements Runnable {
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
-
-    @Override
-    public void run() {
-        throw new ParameterException(spec.commandLine(), "Missing subcommand: save, status or restore");
-    }
-}
+final class SnapshotCommand {}

@@ -3,11 +3,14 @@ package dev.rollcall.agent.cli;
 import dev.rollcall.agent.cli.doctor.AgentApi;
 import dev.rollcall.agent.cli.doctor.Builds;
 import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.storage.api.StatusResponse;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
 
@@ -19,9 +22,9 @@ import picocli.CommandLine.Command;
 final class StatusCommand extends RemoteCommand {
     @Override
     public Integer call() {
-        JsonArray rows = new JsonArray();
+        List<JsonObject> rows = new ArrayList<>();
         boolean healthy = true;
-        AgentApi http = agentHttp().api();
+        AgentApi http = agentHttp();
         try (BlockingEtcdClient calls = etcdClient()) {
             Map<Endpoint, Future<StatusResponse>> responses = new LinkedHashMap<>();
             for (Endpoint endpoint : endpoints()) {
@@ -42,9 +45,9 @@ final class StatusCommand extends RemoteCommand {
             }
         }
         if (json()) {
-            out().println(rows.encode());
+            out().println(new JsonArray(rows).encode());
         } else {
-            print(rows);
+            print(rows.stream().map(JsonReader::new).toList());
         }
         return healthy ? 0 : 1;
     }
@@ -64,7 +67,7 @@ final class StatusCommand extends RemoteCommand {
                 .put("errors", new JsonArray(status.getErrorsList()));
     }
 
-    private void print(JsonArray rows) {
+    private void print(List<JsonReader> rows) {
         Table table = new Table(
                 "ENDPOINT",
                 "ID",
@@ -77,26 +80,24 @@ final class StatusCommand extends RemoteCommand {
                 "APPLIED",
                 "ERRORS",
                 "BUILD");
-        for (JsonObject row : JsonResponse.list(rows)) {
-            if (row.containsKey("error")) {
-                table.row(row.getString("endpoint"), "", "", "", "", "", "", "", "", row.getString("error"), "");
+        for (JsonReader row : rows) {
+            if (row.has("error")) {
+                table.row(row.text("endpoint"), "", "", "", "", "", "", "", "", row.text("error"), "");
                 continue;
             }
-            boolean leader = Boolean.TRUE.equals(row.getBoolean("isLeader"));
-            boolean learner = Boolean.TRUE.equals(row.getBoolean("isLearner"));
-            String errors = row.getValue("leader") == null ? "no leader" : JsonResponse.words(row, "errors");
+            String errors = !row.has("leader") ? "no leader" : String.join(",", row.texts("errors"));
             table.row(
-                    row.getString("endpoint"),
-                    row.getString("memberId"),
-                    row.getString("version"),
-                    size(row.getLong("dbSizeBytes")),
-                    size(row.getLong("dbSizeInUseBytes")),
-                    leader ? "leader" : learner ? "learner" : "follower",
-                    row.getValue("raftTerm"),
-                    row.getValue("raftIndex"),
-                    row.getValue("raftAppliedIndex"),
+                    row.text("endpoint"),
+                    row.text("memberId"),
+                    row.text("version"),
+                    size(row.longNumber("dbSizeBytes")),
+                    size(row.longNumber("dbSizeInUseBytes")),
+                    row.flag("isLeader") ? "leader" : row.flag("isLearner") ? "learner" : "follower",
+                    row.longNumber("raftTerm"),
+                    row.longNumber("raftIndex"),
+                    row.longNumber("raftAppliedIndex"),
                     errors,
-                    row.getString("build"));
+                    row.text("build"));
         }
         table.print(out());
     }

@@ -2,6 +2,7 @@ package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.cli.doctor.AgentApi;
 import dev.rollcall.agent.cli.doctor.Diagnosis;
+import dev.rollcall.agent.cli.http.HttpResult;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.net.file.PrivateFiles;
 import io.vertx.core.json.JsonObject;
@@ -60,7 +61,7 @@ final class SupportBundleCommand extends RemoteCommand {
 
     @Override
     public Integer call() {
-        AgentApi api = agentHttp().api();
+        AgentApi api = agentHttp();
         Diagnosis diagnosis;
         try (FileChannel out = PrivateFiles.open(file);
                 ZipOutputStream zip = new ZipOutputStream(Channels.newOutputStream(out), StandardCharsets.UTF_8)) {
@@ -77,18 +78,12 @@ final class SupportBundleCommand extends RemoteCommand {
             throw CommandException.cannotWrite(file, file, e);
         }
         if (unauthorized) {
-            err().println("rollcall: set ROLLCALL_USER=NAME:PASSWORD to a user with the role root");
+            report("set ROLLCALL_USER=NAME:PASSWORD to a user with the role root");
         }
-        err().flush();
         int agents = diagnosis.agents().size();
-        out().println(
-                        json()
-                                ? new JsonObject()
-                                        .put("file", file.toString())
-                                        .put("agents", agents)
-                                        .put("complete", complete)
-                                        .encode()
-                                : "saved " + file + ": " + complete + " of " + agents + " agents are complete");
+        printResult(
+                JsonObject.of("file", file.toString(), "agents", agents, "complete", complete),
+                "saved " + file + ": " + complete + " of " + agents + " agents are complete");
         return complete == 0 ? 1 : 0;
     }
 
@@ -97,18 +92,18 @@ final class SupportBundleCommand extends RemoteCommand {
         String directory = (agent.tls() ? "https_" : "") + agent.authority().replaceAll("[^A-Za-z0-9.-]", "_");
         String problem = Diagnosis.whyNoAgent(api, agent, false);
         if (problem != null) {
-            err().println("rollcall: " + problem);
+            report(problem);
             add(zip, directory + "/metrics.txt", "no response: " + problem + "\n");
             return;
         }
         boolean all = true;
         for (Map.Entry<String, String> page : PAGES.entrySet()) {
             String name = directory + "/" + page.getKey();
-            AgentApi.Response response;
+            HttpResult response;
             try {
                 response = api.get(agent, page.getValue());
             } catch (IOException e) {
-                err().println("rollcall: " + agent + " does not return " + page.getKey() + ": " + e.getMessage());
+                report(agent + " does not return " + page.getKey() + ": " + e.getMessage());
                 add(zip, name, "no response: " + e.getMessage() + "\n");
                 all = false;
                 break;
@@ -117,8 +112,7 @@ final class SupportBundleCommand extends RemoteCommand {
             if (response.status() != 200 && page.getValue().startsWith("/debug/")) {
                 all = false;
                 unauthorized |= response.status() == 401;
-                err().println("rollcall: " + agent + " does not return " + page.getKey() + ": "
-                        + AgentHttp.detail(response.body()));
+                report(agent + " does not return " + page.getKey() + ": " + response.detail());
             }
         }
         complete += all ? 1 : 0;

@@ -3,7 +3,9 @@ package dev.rollcall.agent.cli;
 import dev.rollcall.net.text.PlainText;
 import java.io.PrintWriter;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Formats aligned columns with a heading. */
@@ -11,6 +13,8 @@ public final class Table {
     private static final String GAP = "  ";
 
     private final List<String[]> rows = new ArrayList<>();
+
+    private final Set<String> omitted = new HashSet<>();
 
     public Table(String... headings) {
         rows.add(headings);
@@ -32,11 +36,23 @@ public final class Table {
         rows.add(row);
     }
 
-    public void print(PrintWriter out) {
-        lines().forEach(out::println);
+    /** Leaves out those of these columns that no row added so far has filled. */
+    Table omitEmpty(String... headings) {
+        for (String heading : headings) {
+            int column = List.of(rows.get(0)).indexOf(heading);
+            if (rows.stream().skip(1).allMatch(row -> row[column].equals("-"))) {
+                omitted.add(heading);
+            }
+        }
+        return this;
     }
 
-    List<String> lines() {
+    public void print(PrintWriter out) {
+        out.println(text());
+    }
+
+    /** Returns the lines, without a final line break. */
+    String text() {
         List<String> lines = new ArrayList<>();
         int[] widths = new int[rows.get(0).length];
         for (String[] row : rows) {
@@ -47,12 +63,12 @@ public final class Table {
         for (String[] row : rows) {
             StringBuilder line = new StringBuilder();
             for (int i = 0; i < row.length; i++) {
-                line.append(row[i])
-                        .append(" ".repeat(widths[i] - row[i].length()))
-                        .append(GAP);
+                if (!omitted.contains(rows.get(0)[i])) {
+                    line.append(row[i] + " ".repeat(widths[i] - row[i].length()) + GAP);
+                }
             }
             lines.add(line.toString().stripTrailing());
         }
-        return lines;
+        return String.join("\n", lines);
     }
 }

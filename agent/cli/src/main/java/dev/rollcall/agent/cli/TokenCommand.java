@@ -19,11 +19,8 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "token",
@@ -31,14 +28,7 @@ import picocli.CommandLine.Spec;
                 "Manages long-lived tokens, which are valid on every API and as the password of their user. Needs the role root.",
         subcommands = {TokenCommand.Create.class, TokenCommand.ListAll.class, TokenCommand.Revoke.class},
         footer = {"", "Example: rollcall token create payments --ttl 2160h > payments.token"})
-final class TokenCommand implements Runnable {
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
-
-    @Override
-    public void run() {
-        throw new ParameterException(spec.commandLine(), "Missing subcommand: create, list or revoke");
-    }
+final class TokenCommand {
 
     private static JsonObject encode(AccessToken token) {
         return JsonObject.of(

@@ -2,12 +2,13 @@ package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.net.Authority;
-import dev.rollcall.net.text.HostNames;
+import dev.rollcall.net.text.Labels;
 import io.netty.util.NetUtil;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -23,29 +24,14 @@ import picocli.CommandLine.Spec;
         description = "Prints the files with which Envoy and gRPC find services.",
         subcommands = XdsCommand.Bootstrap.class,
         footer = {"", "Example: rollcall xds bootstrap envoy > envoy.json"})
-final class XdsCommand implements Runnable {
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
-
-    @Override
-    public void run() {
-        throw new ParameterException(spec.commandLine(), "Missing subcommand: bootstrap");
-    }
+final class XdsCommand {
 
     @Command(
             name = "bootstrap",
             description = "Prints the bootstrap file of an xDS client, as JSON. It needs no running agent.",
             subcommands = {Envoy.class, Grpc.class},
             footer = {"", "Example: rollcall xds bootstrap grpc --zone eu-1 > xds.json"})
-    static final class Bootstrap implements Runnable {
-        @Spec
-        private CommandSpec spec = CommandSpec.create();
-
-        @Override
-        public void run() {
-            throw new ParameterException(spec.commandLine(), "Missing subcommand: envoy or grpc");
-        }
-    }
+    static final class Bootstrap {}
 
     /** The options of both clients. */
     @Command
@@ -251,21 +237,19 @@ final class XdsCommand implements Runnable {
             List<String> names = new ArrayList<>();
             JsonArray clusters = new JsonArray();
             for (String service : services) {
-                String name = service.replaceFirst("=(http2|grpc)$", "");
+                // The route looks for the host in lower case.
+                String name = service.replaceFirst("=(http2|grpc)$", "").toLowerCase(Locale.ROOT);
                 if (name.contains("=")) {
                     throw new IllegalArgumentException("--service " + service
                             + " has an unknown protocol: use =http2, =grpc, or none for HTTP/1.1");
                 }
-                if (!HostNames.isLabel(name) || names.contains(name)) {
-                    throw new IllegalArgumentException(
-                            names.contains(name)
-                                    ? "--service names " + name + " twice"
-                                    : HostNames.noLabel("--service", name));
+                if (names.contains(name)) {
+                    throw new IllegalArgumentException("--service names " + name + " twice");
                 }
-                names.add(name);
+                names.add(Labels.requireName("--service", name));
                 JsonObject cluster = JsonObject.of(
                         "name", name, "type", "EDS", "eds_cluster_config", JsonObject.of("eds_config", fromAgent()));
-                if (!name.equals(service)) {
+                if (service.contains("=")) {
                     String options = "envoy.extensions.upstreams.http.v3.HttpProtocolOptions";
                     cluster.put(
                             "typed_extension_protocol_options",

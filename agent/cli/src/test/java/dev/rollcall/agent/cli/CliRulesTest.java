@@ -7,6 +7,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import dev.rollcall.agent.cli.http.HttpCall;
 
 /** Checks the dependency rules of the commands. */
 @AnalyzeClasses(packages = "dev.rollcall.agent.cli", importOptions = ImportOption.DoNotIncludeTests.class)
@@ -20,4 +21,13 @@ class CliRulesTest {
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage("io.vertx..impl..", "io.vertx..internal..", "io.netty..internal..");
+
+    @ArchTest
+    static final ArchRule ONE_HTTP_CLIENT = noClasses()
+            .that()
+            .doNotBelongToAnyOf(HttpCall.class)
+            .should()
+            .dependOnClassesThat()
+            .haveNameMatching(
+                    ".*URLConnection|java\\.net\\.(URL|http\\..*)|.*\\.SocketChannel|io\\.vertx\\..*\\.(Http|Web)Client.*");
 }

@@ -134,7 +134,7 @@ class InstanceCommandsTest {
         responses.put("POST /v1/agent/drain", "{'services':[{'service':'web','id':'a','status':'passing'}]}");
         responses.put(
                 "GET /v1/services/web?all=true",
-                "{'instances':[{'id':'a','status':'draining'},{'id':'b','status':'draining'}]}");
+                "{'instances':[{'id':'a','status':'draining'},{'service':'web','id':'b','status':'draining'}]}");
         List<String> warnings = run(0, "drain web --undo")
                 .lines()
                 .filter(line -> line.contains("still draining"))

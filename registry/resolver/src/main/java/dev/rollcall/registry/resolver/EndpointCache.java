@@ -1,6 +1,7 @@
 package dev.rollcall.registry.resolver;
 
 import dev.rollcall.net.file.AtomicFile;
+import dev.rollcall.net.text.Labels;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -161,7 +162,7 @@ final class EndpointCache {
     }
 
     private Path file(String service) {
-        return directory.resolve(service + SUFFIX);
+        return directory.resolve(Labels.of(service) + SUFFIX);
     }
 
     private static long ageMs(Path file) throws IOException {

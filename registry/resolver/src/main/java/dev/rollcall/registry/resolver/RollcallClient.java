@@ -1,6 +1,5 @@
 package dev.rollcall.registry.resolver;
 
-import dev.rollcall.net.text.HostNames;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -144,13 +143,13 @@ public final class RollcallClient implements AutoCloseable {
      * <p>Calls run one at a time and in order, on a thread that is no event loop. A slow callback skips lists and gets the latest.
      * An exception is logged. Neither affects other subscriptions or registrations.
      *
-     * @throws IllegalArgumentException if the name is not a lower-case DNS label
+     * @throws IllegalArgumentException if the name is blank
      * @throws IllegalStateException if this client is closed, or follows {@link RollcallOptions#maxServices} other services
      */
     public synchronized ServiceSubscription subscribe(String service, Consumer<List<ServiceEndpoint>> callback) {
         Objects.requireNonNull(callback, "callback");
-        if (!HostNames.isLabel(service)) {
-            throw new IllegalArgumentException(HostNames.noLabel("service name", service));
+        if (service.isBlank()) {
+            throw new IllegalArgumentException("the service name is empty");
         }
         requireOpen();
         if (resolver == null) {

@@ -15,6 +15,7 @@ import io.vertx.core.spi.endpoint.EndpointResolver;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -108,7 +109,7 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
      * @param service service that the request was sent to
      */
     public void reportStatus(ServiceAddress service, HttpClientResponse response) {
-        ServiceFeed feed = feeds.get(service.name());
+        ServiceFeed feed = feeds.get(key(service.name()));
         SocketAddress remote = response.request().connection().remoteAddress();
         if (feed != null && remote != null) {
             feed.traffic().returned(remote, response.statusCode(), System.nanoTime());
@@ -209,7 +210,7 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
     }
 
     private ServiceTraffic traffic(String service) {
-        ServiceFeed feed = feeds.get(service);
+        ServiceFeed feed = feeds.get(key(service));
         return feed != null ? feed.traffic() : new ServiceTraffic(options.ejection());
     }
 
@@ -222,11 +223,17 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
     }
 
     private ServiceFeed feed(String service) {
-        ServiceFeed known = feeds.get(service);
+        ServiceFeed known = feeds.get(key(service));
         return known != null ? known : follow(service);
     }
 
-    private synchronized ServiceFeed follow(String service) {
+    /** All cases of a name share one feed. Its label as the key would cost a hash for each request. */
+    private static String key(String service) {
+        return service.toLowerCase(Locale.ROOT);
+    }
+
+    private synchronized ServiceFeed follow(String name) {
+        String service = key(name);
         if (closed) {
             throw new NoEndpointsException(service, "the resolver is closed");
         }

@@ -1,26 +1,28 @@
 package dev.rollcall.registry.resolver;
 
-import dev.rollcall.net.text.HostNames;
+import dev.rollcall.net.text.Labels;
 import io.vertx.core.net.Address;
 
 /**
  * Vert.x address of a service, for {@code RequestOptions.setServer(ServiceAddress.of("orders"))}.
  *
- * @param name service name: a lower-case DNS label of at most 63 characters
+ * @param name the registered name of the service in any case, or its label
  */
 public record ServiceAddress(String name) implements Address {
 
-    /** Validates the name, because it becomes part of the request path to the agent. */
+    /** Validates the name. */
     public ServiceAddress {
-        if (!isValidName(name)) {
-            throw invalid(HostNames.noLabel("service name", name));
+        try {
+            Labels.requireName("service name", name);
+        } catch (IllegalArgumentException e) {
+            throw invalid(String.valueOf(e.getMessage()));
         }
     }
 
     /**
      * Returns the address of a service.
      *
-     * @throws IllegalArgumentException if the name is not a DNS label; {@code InvalidServiceException} if the application
+     * @throws IllegalArgumentException if the name is not valid; {@code InvalidServiceException} if the application
      *     has the artifact {@code rollcall-registry}
      */
     public static ServiceAddress of(String name) {
@@ -29,7 +31,7 @@ public record ServiceAddress(String name) implements Address {
 
     /** Whether the text is a valid service name. */
     public static boolean isValidName(String name) {
-        return HostNames.isLabel(name);
+        return Labels.isName(name);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.resolver;
 
+import dev.rollcall.net.text.HostNames;
 import io.netty.util.NetUtil;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -12,7 +13,7 @@ import java.util.TreeMap;
 /**
  * An instance that may receive traffic, as reported by an agent.
  *
- * @param service service name
+ * @param service the label of the service if the caller has asked for that; else its registered name
  * @param id instance id, unique within the service; used as key by the load balancer
  * @param address host name or IP address
  * @param port 1 to 65535
@@ -21,6 +22,8 @@ import java.util.TreeMap;
  * @param tags tags of the instance
  * @param meta metadata of the instance
  * @param weight relative share of the traffic, 100 by default
+ * @param name the name of the service as registered
+ * @param registeredId the id as registered, which instances of several agents can share
  */
 public record ServiceEndpoint(
         String service,
@@ -31,7 +34,9 @@ public record ServiceEndpoint(
         String zone,
         List<String> tags,
         Map<String, String> meta,
-        int weight) {
+        int weight,
+        String name,
+        String registeredId) {
 
     private static final int DEFAULT_WEIGHT = 100;
 
@@ -43,6 +48,20 @@ public record ServiceEndpoint(
         }
         tags = List.copyOf(tags);
         meta = Map.copyOf(meta);
+    }
+
+    /** Creates an endpoint whose registered name and id are its labels. */
+    public ServiceEndpoint(
+            String service,
+            String id,
+            String address,
+            int port,
+            String status,
+            String zone,
+            List<String> tags,
+            Map<String, String> meta,
+            int weight) {
+        this(service, id, address, port, status, zone, tags, meta, weight, service, id);
     }
 
     /**
@@ -57,8 +76,9 @@ public record ServiceEndpoint(
         List<String> tags = json.getJsonArray("tags", new JsonArray()).stream()
                 .map(String::valueOf)
                 .toList();
+        String name = json.getString("name", service);
         return new ServiceEndpoint(
-                service,
+                HostNames.isLabel(service) ? service : name,
                 json.getString("id", ""),
                 json.getString("address", ""),
                 json.getInteger("port", 0),
@@ -66,7 +86,10 @@ public record ServiceEndpoint(
                 json.getString("zone", ""),
                 tags,
                 meta,
-                json.getInteger("weight", DEFAULT_WEIGHT));
+                // Agents of 0.2.0 can send the weight 0.
+                Math.max(1, json.getInteger("weight", DEFAULT_WEIGHT)),
+                name,
+                json.getString("registeredId", json.getString("id", "")));
     }
 
     /** Whether a connection to this remote address is one to the endpoint. */
@@ -87,6 +110,6 @@ public record ServiceEndpoint(
 
     @Override
     public String toString() {
-        return service + "/" + id + " at " + address + ":" + port;
+        return name + "/" + id + " at " + address + ":" + port;
     }
 }

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.resolver;
 
+import dev.rollcall.net.text.Labels;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClientConnection;
@@ -79,7 +80,7 @@ final class ServiceStream {
         }
         RequestOptions get = new RequestOptions()
                 .setMethod(HttpMethod.GET)
-                .setURI("/v1/services/" + service)
+                .setURI("/v1/services/" + Labels.of(service))
                 .putHeader(HttpHeaders.ACCEPT, EVENT_STREAM);
         connection
                 .request(options.authorize(get))

@@ -158,7 +158,7 @@ class RollcallClientTest {
     void refusesInvalidArguments() {
         Class<IllegalArgumentException> invalid = IllegalArgumentException.class;
         RegistrationOptions web = RegistrationOptions.of("web", 80);
-        assertRefused(invalid, "not a DNS label", () -> client.subscribe("My_App", new Lists()));
+        assertRefused(invalid, "is empty", () -> client.subscribe("", new Lists()));
         assertRefused(invalid, "not a DNS label", () -> RegistrationOptions.of("My_App", 80));
         assertRefused(invalid, "port must be", () -> RegistrationOptions.of("web", 0));
         assertRefused(invalid, "without a port", () -> web.withAddress("host:80"));

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.cli.doctor;
 
 import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.storage.api.EtcdError;
-import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -27,8 +27,8 @@ record AgentReport(
         MetricSamples metrics,
         @Nullable ClockOffset clock,
         List<CheckOutcome.Finding> refusals,
-        List<JsonObject> warnings,
-        @Nullable JsonObject xds) {
+        List<JsonReader> warnings,
+        @Nullable JsonReader xds) {
     AgentReport(
             @Nullable Failure failure,
             @Nullable Unready unready,

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.cli.doctor;
 
+import dev.rollcall.agent.cli.http.HttpResult;
 import dev.rollcall.agent.client.Endpoint;
-import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.util.Map;
@@ -28,13 +28,8 @@ public final class Builds {
     }
 
     /** Returns the value of {@link AgentReport#version} for a response of {@code /version}. */
-    static String name(AgentApi.Response response, MetricSamples metrics) {
-        JsonObject versions;
-        try {
-            versions = response.ok() ? new JsonObject(response.body()) : new JsonObject();
-        } catch (DecodeException otherServer) {
-            return "";
-        }
+    static String name(HttpResult response, MetricSamples metrics) {
+        JsonObject versions = response.ok() ? response.json().source() : new JsonObject();
         // A client agent has no versions while the store refuses its user.
         Map<String, Double> built = metrics.byLabel("rollcall_build_info", "version");
         if (!response.ok() && built.size() == 1) {

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.cli.doctor;
 
 import dev.rollcall.agent.client.Endpoint;
-import io.vertx.core.json.JsonObject;
+import dev.rollcall.registry.model.JsonReader;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -31,9 +31,9 @@ record ClusterReport(
         Map<Endpoint, List<ListedMember>> lists,
         List<ListedMember> members,
         Map<String, PortState> ports,
-        List<JsonObject> services,
-        List<JsonObject> events,
-        List<JsonObject> listed) {
+        List<JsonReader> services,
+        List<JsonReader> events,
+        List<JsonReader> listed) {
 
     /** The agents that respond, by the name for the user: that of the member, or the address of a client agent. */
     Map<String, AgentReport> agents() {

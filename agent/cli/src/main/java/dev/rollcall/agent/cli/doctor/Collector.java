@@ -2,8 +2,11 @@ package dev.rollcall.agent.cli.doctor;
 
 import dev.rollcall.agent.cli.doctor.AgentReport.Cause;
 import dev.rollcall.agent.cli.doctor.AgentReport.ClockOffset;
+import dev.rollcall.agent.cli.http.HttpResult;
+import dev.rollcall.agent.cli.http.RegisteredNames;
 import dev.rollcall.agent.client.Endpoint;
-import io.vertx.core.json.DecodeException;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -88,9 +91,9 @@ final class Collector {
         }
         CompletableFuture<Map<Endpoint, AgentReport>> reports =
                 run(() -> forEach(agents, agent -> report(agent, leader)));
-        CompletableFuture<List<JsonObject>> services = run(() -> services(endpoints));
-        CompletableFuture<List<JsonObject>> events = run(() -> history(endpoints));
-        CompletableFuture<List<JsonObject>> listed = run(() -> list(endpoints, "/v1/agents", "agents"));
+        CompletableFuture<List<JsonReader>> services = run(() -> services(endpoints));
+        CompletableFuture<List<JsonReader>> events = run(() -> history(endpoints));
+        CompletableFuture<List<JsonReader>> listed = run(() -> list(endpoints, "/v1/agents", "agents"));
         Map<Endpoint, PortState> states = forEach(new LinkedHashSet<>(urls.values()), PortState::of);
         Map<String, PortState> ports = new LinkedHashMap<>();
         urls.forEach((url, endpoint) -> ports.put(url, states.get(endpoint)));
@@ -148,79 +151,67 @@ final class Collector {
     /** Returns the members that an agent lists; empty if it does not respond or is not connected to a member. */
     private List<ListedMember> members(Endpoint endpoint) {
         try {
-            AgentApi.Response response = api.get(endpoint, "/v1/members");
-            return response.ok() ? ListedMember.parse(response.body()) : List.of();
+            HttpResult response = api.get(endpoint, "/v1/members");
+            return response.ok() ? ListedMember.parse(response) : List.of();
         } catch (IOException e) {
             failures.put(endpoint, e);
             return List.of();
-        } catch (DecodeException otherProgram) {
+        } catch (InvalidServiceException otherProgram) {
             return List.of();
         }
     }
 
     /** The services. The first ones with instances that get no traffic also have those, as {@link #UNHEALTHY}. */
-    private List<JsonObject> services(List<Endpoint> endpoints) {
-        List<JsonObject> services = list(endpoints, "/v1/services", "services");
+    private List<JsonReader> services(List<Endpoint> endpoints) {
+        List<JsonReader> services = list(endpoints, "/v1/services", "services");
         services.stream()
                 .filter(service -> ServiceChecks.lacksEndpoints(service) || ServiceChecks.failing(service) > 0)
                 .limit(EXPLAINED_SERVICES)
-                .forEach(service -> service.put(
-                        UNHEALTHY,
-                        new JsonArray(
-                                list(endpoints, "/v1/services/" + service.getString("name") + "?all=true", "instances")
-                                        .stream()
-                                        .filter(instance -> List.of("critical", "starting")
-                                                .contains(instance.getString("status", "")))
-                                        .sorted(Comparator.comparing(instance -> instance.getString("status")))
-                                        .toList())));
+                .forEach(service -> service.source().put(UNHEALTHY, unhealthy(endpoints, service)));
         return services;
     }
 
+    private JsonArray unhealthy(List<Endpoint> endpoints, JsonReader service) {
+        return new JsonArray(list(endpoints, "/v1/services/" + service.text("name") + "?all=true", "instances").stream()
+                .filter(instance -> List.of("critical", "starting").contains(instance.text("status")))
+                .sorted(Comparator.comparing(instance -> instance.text("status")))
+                .map(JsonReader::source)
+                .toList());
+    }
+
     /** Events of the last hour, newest first. */
-    private List<JsonObject> history(List<Endpoint> endpoints) {
-        List<JsonObject> events = new ArrayList<>();
+    private List<JsonReader> history(List<Endpoint> endpoints) {
+        List<JsonReader> events = new ArrayList<>();
         String before = "";
         for (int page = 0; page < HISTORY_PAGES; page++) {
-            JsonObject response = get(endpoints, "/v1/history?since=1h&limit=1000" + before, "events");
-            events.addAll(objects(response, "events"));
-            if (response.getValue("next") == null) {
+            JsonReader response = get(endpoints, "/v1/history?since=1h&limit=1000" + before, "events");
+            events.addAll(response.children("events"));
+            if (!response.has("next")) {
                 break;
             }
-            before = "&before=" + response.getValue("next");
+            before = "&before=" + response.source().getValue("next");
         }
         return events;
     }
 
     /** Returns the elements of a list from the first agent that has it; empty if there is none. */
-    private List<JsonObject> list(List<Endpoint> endpoints, String path, String key) {
-        return objects(get(endpoints, path, key), key);
-    }
-
-    static List<JsonObject> objects(JsonObject response, String key) {
-        return response.getValue(key) instanceof JsonArray array
-                ? ListedMember.objects(array).toList()
-                : List.of();
+    private List<JsonReader> list(List<Endpoint> endpoints, String path, String key) {
+        return get(endpoints, path, key).children(key);
     }
 
     /** The first response with an array of this name, or an empty object. */
-    private JsonObject get(List<Endpoint> endpoints, String path, String key) {
+    private JsonReader get(List<Endpoint> endpoints, String path, String key) {
         for (Endpoint endpoint : endpoints) {
             if (failures.containsKey(endpoint)) {
                 continue;
             }
             try {
-                AgentApi.Response response = api.get(endpoint, path);
-                if (response.ok()) {
-                    JsonObject body = new JsonObject(response.body());
-                    if (body.getValue(key) instanceof JsonArray) {
-                        return body;
-                    }
-                }
-            } catch (IOException | DecodeException e) {
+                return api.getList(endpoint, path, key);
+            } catch (IOException e) {
                 // Try the next agent.
             }
         }
-        return new JsonObject();
+        return new JsonReader(new JsonObject());
     }
 
     private AgentReport report(Endpoint endpoint, boolean leader) {
@@ -230,13 +221,14 @@ final class Collector {
                 throw failure;
             }
             long requestedMs = System.currentTimeMillis();
-            AgentApi.Response metrics = api.get(endpoint, "/metrics");
+            HttpResult metrics = api.get(endpoint, "/metrics");
             ClockOffset clock = metrics.dateMs() == 0
                     ? null
                     : ClockOffset.of(metrics.dateMs(), requestedMs, System.currentTimeMillis());
             MetricSamples samples = metrics.ok() ? MetricSamples.parse(metrics.body()) : MetricSamples.NONE;
             AgentReport.Unready unready = unready(endpoint, leader);
-            AgentApi.Response self = api.get(endpoint, "/v1/agent");
+            HttpResult self = api.get(endpoint, "/v1/agent");
+            JsonReader agent = self.json();
             return new AgentReport(
                     null,
                     unready == null && leader ? withoutServices(endpoint, samples) : unready,
@@ -244,8 +236,10 @@ final class Collector {
                     samples,
                     clock,
                     refusals(self),
-                    objects(document(self), "warnings"),
-                    document(self).getValue("xds") instanceof JsonObject xds ? xds : null);
+                    agent.children("warnings"),
+                    agent.has("xds") ? agent.child("xds") : null);
+        } catch (InvalidServiceException otherProgram) {
+            return identify(api, endpoint);
         } catch (IOException e) {
             return unreachable(endpoint, e);
         }
@@ -273,31 +267,22 @@ final class Collector {
     }
 
     /** Returns the services that an agent could not register. Each problem lacks its subject. */
-    private static List<CheckOutcome.Finding> refusals(AgentApi.Response response) {
+    private static List<CheckOutcome.Finding> refusals(HttpResult response) {
         if (response.status() == 401) {
             return List.of(new CheckOutcome.Finding(
                     "shows its services to users only, so they were not examined",
                     "give a valid --user, --token or --cert"));
         }
-        JsonObject agent = document(response);
-        return Stream.concat(objects(agent, "services").stream(), objects(agent, "refusals").stream())
-                .filter(service -> service.getValue("refusal") != null)
+        JsonReader agent = response.json();
+        return Stream.concat(agent.children("services").stream(), agent.children("refusals").stream())
+                .filter(service -> service.has("refusal"))
                 .map(service -> new CheckOutcome.Finding(
-                        "could not register " + service.getValue("service")
-                                + (service.containsKey("time") ? " at " + service.getValue("time") : ""),
-                        String.valueOf(service.getValue("refusal"))))
+                        "could not register " + RegisteredNames.service(service)
+                                + (service.has("time") ? " at " + service.text("time") : ""),
+                        service.text("refusal")))
                 .distinct()
                 .limit(EXPLAINED_SERVICES)
                 .toList();
-    }
-
-    /** Returns an empty object for an error, and for the response of another program. */
-    private static JsonObject document(AgentApi.Response response) {
-        try {
-            return response.ok() ? new JsonObject(response.body()) : new JsonObject();
-        } catch (DecodeException otherProgram) {
-            return new JsonObject();
-        }
     }
 
     private static AgentReport unreachable(Endpoint endpoint, IOException failure) {
@@ -324,7 +309,7 @@ final class Collector {
      * ready, and each takes seconds to notice, so only those that are starting are found.
      */
     private AgentReport.@Nullable Unready unready(Endpoint endpoint, boolean leader) throws IOException {
-        AgentApi.Response response = api.get(endpoint, leader ? "/readyz?verbose" : "/livez?verbose");
+        HttpResult response = api.get(endpoint, leader ? "/readyz?verbose" : "/livez?verbose");
         return response.body()
                 .lines()
                 .filter(line -> line.startsWith("[-]") || line.contains("recovery in progress"))

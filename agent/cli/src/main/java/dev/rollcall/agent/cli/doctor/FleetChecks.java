@@ -1,8 +1,7 @@
 package dev.rollcall.agent.cli.doctor;
 
 import dev.rollcall.agent.cli.doctor.CheckOutcome.Finding;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
+import dev.rollcall.registry.model.JsonReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,32 +19,31 @@ final class FleetChecks {
         if (report.listed().isEmpty()) {
             return CheckOutcome.skipped("fleet", "no agent returns the list of agents");
         }
-        List<JsonObject> alive = withValue(report.listed(), "state", "alive");
-        List<JsonObject> vanished = withValue(report.listed(), "state", "vanished");
+        List<JsonReader> alive = withValue(report.listed(), "state", "alive");
+        List<JsonReader> vanished = withValue(report.listed(), "state", "vanished");
         List<Finding> findings = new ArrayList<>();
         // Voters have checks of their own, and an agent without services has left nothing behind.
-        List<JsonObject> lost = withValue(vanished, "role", "client").stream()
-                .filter(agent -> services(agent).findAny().isPresent())
+        List<JsonReader> lost = withValue(vanished, "role", "client").stream()
+                .filter(agent -> !agent.texts("services").isEmpty())
                 .toList();
         if (!lost.isEmpty()) {
             findings.add(new Finding(
                     ids(lost) + " vanished in the last hour with instances of "
                             + some(lost.stream()
-                                    .flatMap(FleetChecks::services)
+                                    .flatMap(agent -> agent.texts("services").stream())
                                     .distinct()
                                     .toList()),
                     "check their machines and their network: 'rollcall agents' has the addresses; stop agents with"
                             + " SIGTERM, so that they drain first"));
         }
         alive.stream()
-                .filter(agent -> agent.containsKey("conflicts"))
+                .filter(agent -> agent.has("conflicts"))
                 .limit(MAX_NAMES)
                 .forEach(agent -> findings.add(conflict(agent, alive)));
         int clients = withValue(alive, "role", "client").size();
-        Map<String, List<JsonObject>> versions = alive.stream()
-                .filter(agent -> agent.getValue("version") instanceof String version && !version.isEmpty())
-                .collect(Collectors.groupingBy(
-                        agent -> String.valueOf(agent.getValue("version")), TreeMap::new, Collectors.toList()));
+        Map<String, List<JsonReader>> versions = alive.stream()
+                .filter(agent -> !agent.text("version").isEmpty())
+                .collect(Collectors.groupingBy(agent -> agent.text("version"), TreeMap::new, Collectors.toList()));
         // Without client agents, the check 'versions' says the same.
         if (clients > 0 && versions.size() > 1) {
             findings.add(new Finding(
@@ -64,34 +62,23 @@ final class FleetChecks {
                 findings);
     }
 
-    private static Finding conflict(JsonObject agent, List<JsonObject> alive) {
-        String id = String.valueOf(agent.getValue("id"));
+    private static Finding conflict(JsonReader agent, List<JsonReader> alive) {
+        String id = agent.text("id");
         boolean namesake = withValue(alive, "id", id).size() > 1;
         return new Finding(
-                id + " at " + agent.getValue("address") + " cannot register "
-                        + some(agent.getJsonArray("conflicts").stream()
-                                .map(String::valueOf)
-                                .toList()) + ", because another agent" + (namesake ? " with the same name" : "")
+                id + " at " + agent.text("address") + " cannot register "
+                        + some(agent.texts("conflicts")) + ", because another agent"
+                        + (namesake ? " with the same name" : "")
                         + " has that id",
                 "give each instance its own id" + (namesake ? ", and each agent its own --name" : ""));
     }
 
-    private static List<JsonObject> withValue(List<JsonObject> agents, String key, String value) {
-        return agents.stream()
-                .filter(agent -> value.equals(agent.getValue(key)))
-                .toList();
+    private static List<JsonReader> withValue(List<JsonReader> agents, String key, String value) {
+        return agents.stream().filter(agent -> value.equals(agent.text(key))).toList();
     }
 
-    private static Stream<String> services(JsonObject agent) {
-        return agent.getValue("services") instanceof JsonArray names
-                ? names.stream().map(String::valueOf)
-                : Stream.empty();
-    }
-
-    private static String ids(List<JsonObject> agents) {
-        return some(agents.stream()
-                .map(agent -> String.valueOf(agent.getValue("id")))
-                .toList());
+    private static String ids(List<JsonReader> agents) {
+        return some(agents.stream().map(agent -> agent.text("id")).toList());
     }
 
     private static String some(List<String> names) {

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.cli.doctor;
 
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
+import dev.rollcall.agent.cli.http.HttpResult;
+import dev.rollcall.registry.model.JsonReader;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -34,50 +34,35 @@ record ListedMember(
     /** Size of a store, the part in use and the maximum size. */
     record StoreSize(long bytes, long inUseBytes, long quotaBytes) {}
 
-    static List<ListedMember> parse(String list) {
+    static List<ListedMember> parse(HttpResult list) {
         // Another program may respond with an array too.
-        return objects(new JsonArray(list))
-                .filter(member -> member.containsKey("role") && member.containsKey("peerUrls"))
+        return list.json().children(HttpResult.ARRAY).stream()
+                .filter(member -> member.has("role") && member.has("peerUrls"))
                 .map(ListedMember::of)
                 .toList();
     }
 
-    private static ListedMember of(JsonObject member) {
+    private static ListedMember of(JsonReader member) {
         return new ListedMember(
-                member.getString("id", ""),
-                member.getString("name", ""),
-                "learner".equals(member.getString("role")),
-                Boolean.TRUE.equals(member.getValue("leader")),
-                member.getValue("term") != null,
+                member.text("id"),
+                member.text("name"),
+                "learner".equals(member.text("role")),
+                member.flag("leader"),
+                member.has("term"),
                 new Status(
-                        number(member, "applied"),
+                        member.longNumber("applied"),
                         new StoreSize(
-                                number(member, "dbSize"), number(member, "dbSizeInUse"), number(member, "dbQuota")),
-                        strings(member, "errors")),
+                                member.longNumber("dbSize"),
+                                member.longNumber("dbSizeInUse"),
+                                member.longNumber("dbQuota")),
+                        member.texts("errors")),
                 urls(member, "peerUrls"),
                 urls(member, "clientUrls"));
     }
 
-    private static long number(JsonObject object, String key) {
-        return object.getValue(key) instanceof Number number ? number.longValue() : 0;
-    }
-
-    private static List<String> strings(JsonObject object, String key) {
-        return object.getValue(key) instanceof JsonArray array
-                ? array.stream().map(String::valueOf).toList()
-                : List.of();
-    }
-
     /** Without unix sockets, which only their own machine can use. */
-    private static List<String> urls(JsonObject object, String key) {
-        return strings(object, key).stream()
-                .filter(url -> !url.startsWith("unix"))
-                .toList();
-    }
-
-    /** The objects of an array. Other elements are ignored, since agent and command may have different versions. */
-    static Stream<JsonObject> objects(JsonArray array) {
-        return array.stream().filter(JsonObject.class::isInstance).map(JsonObject.class::cast);
+    private static List<String> urls(JsonReader object, String key) {
+        return object.texts(key).stream().filter(url -> !url.startsWith("unix")).toList();
     }
 
     /** Whether a list has the sizes and alarms of its members. Those of release 8a8d120 do not. */

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.cli.doctor;
 
 import dev.rollcall.agent.cli.doctor.CheckOutcome.Finding;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
+import dev.rollcall.agent.cli.http.RegisteredNames;
+import dev.rollcall.registry.model.JsonReader;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -27,24 +27,25 @@ final class ServiceChecks {
 
     static CheckOutcome services(ClusterReport report) {
         List<Finding> findings = new ArrayList<>();
-        for (JsonObject service : report.services()) {
-            String name = service.getString("name", "");
-            if (service.getValue("suspects") != null) {
+        for (JsonReader service : report.services()) {
+            String name = RegisteredNames.ofSummary(service);
+            if (service.has("suspects")) {
                 findings.add(new Finding(
-                        name + " lost most of its instances at once: " + service.getValue("suspects")
+                        name + " lost most of its instances at once: "
+                                + service.source().getValue("suspects")
                                 + " stay in the lists as suspect, for up to 10 minutes",
                         "check the network and the machines of their agents; if they are really gone: 'rollcall services"
                                 + " confirm " + name + "'"));
             } else if (lacksEndpoints(service) && count(service, "draining") > 0) {
                 findings.add(new Finding(
                         name + " has no endpoint: " + count(service, "draining") + " of its "
-                                + number(service, "instances") + " instances are drained" + example(service, "; "),
+                                + service.longNumber("instances") + " instances are drained" + example(service, "; "),
                         "run 'rollcall drain --undo' on their hosts, or 'rollcall drain " + name
                                 + "/ID --undo'; 'rollcall instances " + name + "' has the IDs and reasons"));
             } else if (lacksEndpoints(service)) {
                 findings.add(new Finding(
-                        name + " has no endpoint: none of its " + number(service, "instances") + " instances is healthy"
-                                + example(service, "; "),
+                        name + " has no endpoint: none of its " + service.longNumber("instances")
+                                + " instances is healthy" + example(service, "; "),
                         "see the failed checks with 'rollcall instances " + name + "'"));
             }
         }
@@ -81,9 +82,9 @@ final class ServiceChecks {
         report.agents()
                 .forEach((name, agent) -> agent.warnings()
                         .forEach(each -> findings.add(new Finding(
-                                name + " ignored a part of a request: " + each.getValue("warning"),
-                                "correct the Consul client at " + each.getValue("client") + ", which last sent it at "
-                                        + each.getValue("time")))));
+                                name + " ignored a part of a request: " + each.text("warning"),
+                                "correct the Consul client at " + each.text("client") + ", which last sent it at "
+                                        + each.text("time")))));
         return findings.isEmpty()
                 ? Optional.empty()
                 : Optional.of(CheckOutcome.of(CheckOutcome.REQUESTS, "", findings));
@@ -91,7 +92,7 @@ final class ServiceChecks {
 
     /** Failing instances need no action while their services have endpoints. */
     private static String failures(ClusterReport report) {
-        List<JsonObject> services = report.services().stream()
+        List<JsonReader> services = report.services().stream()
                 .filter(service -> failing(service) > 0)
                 .toList();
         long instances = services.stream().mapToLong(ServiceChecks::failing).sum();
@@ -104,41 +105,38 @@ final class ServiceChecks {
     }
 
     /** Names an unhealthy instance of a service and its reason, after a separator; empty if none is known. */
-    private static String example(JsonObject service, String separator) {
-        return ListedMember.objects(service.getJsonArray(Collector.UNHEALTHY, new JsonArray()))
-                .findFirst()
-                .map(instance -> {
-                    String reason =
-                            URL_PARAMETERS.matcher(StatusReason.of(instance)).replaceAll("$1(hidden)");
-                    return separator + instance.getValue("id") + " of " + service.getValue("name") + ", "
-                            + (reason.isEmpty() ? instance.getValue("status") : reason);
-                })
-                .orElse("");
+    private static String example(JsonReader service, String separator) {
+        List<JsonReader> unhealthy = service.children(Collector.UNHEALTHY);
+        if (unhealthy.isEmpty()) {
+            return "";
+        }
+        JsonReader instance = unhealthy.get(0);
+        String reason = StatusReason.of(instance.children("checks"), instance.text("reason"));
+        return separator + RegisteredNames.instance(instance) + " of " + RegisteredNames.ofSummary(service) + ", "
+                + (reason.isEmpty()
+                        ? instance.text("status")
+                        : URL_PARAMETERS.matcher(reason).replaceAll("$1(hidden)"));
     }
 
-    static boolean lacksEndpoints(JsonObject service) {
-        return number(service, "endpoints") == 0 && number(service, "instances") > 0;
+    static boolean lacksEndpoints(JsonReader service) {
+        return service.longNumber("endpoints") == 0 && service.longNumber("instances") > 0;
     }
 
-    static long failing(JsonObject service) {
+    static long failing(JsonReader service) {
         return count(service, "critical");
     }
 
-    private static long count(JsonObject service, String status) {
-        return service.getValue("statuses") instanceof JsonObject statuses ? number(statuses, status) : 0;
-    }
-
-    private static long number(JsonObject object, String key) {
-        return object.getValue(key) instanceof Number number ? number.longValue() : 0;
+    private static long count(JsonReader service, String status) {
+        return service.child("statuses").longNumber(status);
     }
 
     /** Services whose instances register and vanish repeatedly. */
     static CheckOutcome registrations(ClusterReport report) {
-        Map<String, Map<String, List<JsonObject>>> removals = new TreeMap<>();
-        for (JsonObject event : report.events()) {
-            if (REMOVALS.contains(event.getString("event", ""))) {
-                removals.computeIfAbsent(event.getString("service"), service -> new TreeMap<>())
-                        .computeIfAbsent(event.getString("instance"), instance -> new ArrayList<>())
+        Map<String, Map<String, List<JsonReader>>> removals = new TreeMap<>();
+        for (JsonReader event : report.events()) {
+            if (REMOVALS.contains(event.text("event"))) {
+                removals.computeIfAbsent(RegisteredNames.service(event), service -> new TreeMap<>())
+                        .computeIfAbsent(event.text("instance"), instance -> new ArrayList<>())
                         .add(event);
             }
         }
@@ -148,9 +146,9 @@ final class ServiceChecks {
                         .forEach(refusal ->
                                 findings.add(new Finding(name + " " + refusal.problem(), refusal.action()))));
         removals.forEach((service, instances) -> {
-            List<List<JsonObject>> repeated = instances.values().stream()
+            List<List<JsonReader>> repeated = instances.values().stream()
                     .filter(events -> events.size() > MAX_REMOVALS)
-                    .sorted(Comparator.comparing(List<JsonObject>::size).reversed())
+                    .sorted(Comparator.comparing(List<JsonReader>::size).reversed())
                     .toList();
             if (!repeated.isEmpty()) {
                 findings.add(repeatedRemovals(service, repeated.get(0), repeated.size() - 1));
@@ -163,16 +161,16 @@ final class ServiceChecks {
      * @param events removals of the instance that was removed most often, newest first
      * @param others number of other instances of the service that were removed repeatedly
      */
-    private static Finding repeatedRemovals(String service, List<JsonObject> events, int others) {
-        JsonObject last = events.get(0);
-        String instance = last.getString("instance");
-        boolean expired = "expired".equals(last.getString("event"));
+    private static Finding repeatedRemovals(String service, List<JsonReader> events, int others) {
+        JsonReader last = events.get(0);
+        String instance = last.text("instance");
+        boolean expired = "expired".equals(last.text("event"));
         return new Finding(
                 instance + " was registered and removed " + events.size() + " times in the last hour"
                         + (others == 0 ? "" : ", and " + others + " more of " + service + " repeatedly"),
                 "see 'rollcall history " + service + " --instance " + instance + "'; "
                         + (expired
-                                ? "its leases expire: check why its agent " + last.getString("agent")
+                                ? "its leases expire: check why its agent " + last.text("agent")
                                         + " is killed or disconnected, or give it a longer --ttl"
                                 : "check what restarts it"));
     }

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.cli.doctor;
 
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
+import dev.rollcall.registry.model.JsonReader;
+import java.util.List;
 import java.util.stream.Collectors;
 
 /** Says why an instance has its status, from its record, which every agent has. */
@@ -9,12 +9,12 @@ public final class StatusReason {
     private StatusReason() {}
 
     /** Returns the checks that do not pass and the reason; empty if the record has neither. */
-    public static String of(JsonObject instance) {
-        String checks = ListedMember.objects(instance.getJsonArray("checks", new JsonArray()))
-                .filter(check -> !"passing".equals(check.getValue("status")))
-                .map(check -> "check " + name(check) + " is " + check.getValue("status"))
+    public static String of(List<JsonReader> all, String recorded) {
+        String checks = all.stream()
+                .filter(check -> !"passing".equals(check.text("status")))
+                .map(check -> "check " + name(check) + " is " + check.text("status"))
                 .collect(Collectors.joining(", "));
-        String reason = instance.getString("reason", "");
+        String reason = recorded;
         // The reason begins with the target, which is also the default name of a check.
         int end = reason.indexOf(": ");
         if (end > 0
@@ -25,7 +25,7 @@ public final class StatusReason {
         return checks + (checks.isEmpty() || reason.isEmpty() ? "" : ": ") + reason;
     }
 
-    private static String name(JsonObject check) {
-        return check.getValue("name") instanceof String name && !name.isEmpty() ? name : check.getString("id", "");
+    private static String name(JsonReader check) {
+        return check.text(check.text("name").isEmpty() ? "id" : "name");
     }
 }

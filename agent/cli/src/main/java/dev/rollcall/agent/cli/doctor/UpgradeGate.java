@@ -1,12 +1,10 @@
 package dev.rollcall.agent.cli.doctor;
 
 import dev.rollcall.agent.cli.doctor.CheckOutcome.Finding;
+import dev.rollcall.agent.cli.http.RegisteredNames;
 import dev.rollcall.agent.client.Endpoint;
-import io.vertx.core.json.DecodeException;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
+import dev.rollcall.registry.model.JsonReader;
 import java.io.IOException;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -70,8 +68,8 @@ public final class UpgradeGate {
     CheckOutcome instances(String name, String version) {
         List<Finding> findings = new ArrayList<>();
         try {
-            List<JsonObject> agents = list(endpoints.get(0), "/v1/agents", "agents").stream()
-                    .filter(agent -> name.equals(agent.getValue("id")) || name.equals(agent.getValue("address")))
+            List<JsonReader> agents = list(endpoints.get(0), "/v1/agents", "agents").stream()
+                    .filter(agent -> name.equals(agent.text("id")) || name.equals(agent.text("address")))
                     .toList();
             if (agents.isEmpty()) {
                 findings.add(new Finding(
@@ -79,7 +77,7 @@ public final class UpgradeGate {
                         "wait until it has started; an agent before 0.2.0, or one whose user may not write rollcall/agents/USER/,"
                                 + " is never listed: run this command on its host, without --agent"));
             }
-            for (JsonObject agent : agents) {
+            for (JsonReader agent : agents) {
                 findings.addAll(ofRecord(agent, version));
             }
         } catch (IOException e) {
@@ -90,36 +88,36 @@ public final class UpgradeGate {
         return CheckOutcome.of(INSTANCES, name + " runs " + version + " and has registered its instances", findings);
     }
 
-    private List<Finding> ofRecord(JsonObject agent, String version) throws IOException {
-        String id = agent.getString("id");
-        if (agent.getValue("started") == null) {
+    private List<Finding> ofRecord(JsonReader agent, String version) throws IOException {
+        String id = agent.text("id");
+        if (!agent.has("started")) {
             return List.of(new Finding(
                     "the member " + id + " has written no record", "give it in --endpoints, without --agent"));
         }
-        if (agent.containsKey("handedOver")) {
+        if (agent.has("handedOver")) {
             return List.of(new Finding(
                     id + " has stopped with a handover, and its next run is not listed yet", "start it and wait"));
         }
-        if (!"alive".equals(agent.getValue("state")) || !version.equals(agent.getValue("version"))) {
+        if (!"alive".equals(agent.text("state")) || !version.equals(agent.text("version"))) {
             return List.of(new Finding(
-                    id + " does not run " + version + " yet: its last run, with " + agent.getValue("version")
-                            + ", is listed as " + agent.getValue("state"),
+                    id + " does not run " + version + " yet: its last run, with " + agent.text("version")
+                            + ", is listed as " + agent.text("state"),
                     "start it and wait; to expect another version, add --agent-version"));
         }
-        List<JsonObject> instances = instancesOfRun(agent);
+        List<JsonReader> instances = instancesOfRun(agent);
         if (!instances.isEmpty()) {
             // Records outlast a crash, but only a running agent responds to this request.
-            JsonObject first = instances.get(0);
+            JsonReader first = instances.get(0);
             list(
                     endpoints.get(0),
-                    "/v1/services/" + first.getValue("service") + "/instances/" + first.getValue("id") + "/checks",
+                    "/v1/services/" + first.text("service") + "/instances/" + first.text("id") + "/checks",
                     "checks");
             // The next run may have responded, which has then replaced that record.
             instances = instancesOfRun(agent);
         }
-        if (instances.size() < agent.getInteger("instances")) {
+        if (instances.size() < agent.number("instances")) {
             return List.of(new Finding(
-                    id + " has registered " + instances.size() + " of its " + agent.getValue("instances")
+                    id + " has registered " + instances.size() + " of its " + agent.number("instances")
                             + " instances since its start",
                     "wait; if it lasts, run 'rollcall doctor' on its host"));
         }
@@ -127,41 +125,30 @@ public final class UpgradeGate {
     }
 
     /** Returns the instances that the listed run of an agent has written. */
-    private List<JsonObject> instancesOfRun(JsonObject agent) throws IOException {
-        long epoch = Instant.parse(agent.getString("started")).toEpochMilli();
-        List<JsonObject> instances = new ArrayList<>();
-        for (Object service : agent.getJsonArray("services")) {
-            for (JsonObject instance : list(endpoints.get(0), "/v1/services/" + service + "?all=true", "instances")) {
-                JsonObject owner = instance.getJsonObject("agent");
-                if (owner.getString("id").equals(agent.getString("id")) && owner.getLong("epoch") == epoch) {
-                    instances.add(instance.put("state", "registered"));
+    private List<JsonReader> instancesOfRun(JsonReader agent) throws IOException {
+        long epoch = agent.time("started").toEpochMilli();
+        List<JsonReader> instances = new ArrayList<>();
+        for (String service : agent.texts("services")) {
+            for (JsonReader instance : list(endpoints.get(0), "/v1/services/" + service + "?all=true", "instances")) {
+                JsonReader owner = instance.child("agent");
+                if (owner.text("id").equals(agent.text("id")) && owner.longNumber("epoch") == epoch) {
+                    instances.add(new JsonReader(instance.source().put("state", "registered")));
                 }
             }
         }
         return instances;
     }
 
-    private List<JsonObject> list(Endpoint endpoint, String path, String field) throws IOException {
-        AgentApi.Response response = api.get(endpoint, path);
-        try {
-            JsonObject body = new JsonObject(response.body());
-            if (response.ok() && body.getValue(field) instanceof JsonArray) {
-                return Collector.objects(body, field);
-            }
-            throw new IOException(body.getString("detail", "status " + response.status()));
-        } catch (DecodeException e) {
-            throw new IOException("status " + response.status() + ", and the response is not JSON", e);
-        }
+    private List<JsonReader> list(Endpoint endpoint, String path, String field) throws IOException {
+        return api.getList(endpoint, path, field).children(field);
     }
 
-    private List<Finding> withoutTraffic(String agent, List<JsonObject> instances) {
+    private List<Finding> withoutTraffic(String agent, List<JsonReader> instances) {
         List<Finding> findings = new ArrayList<>();
-        for (JsonObject instance : instances) {
+        for (JsonReader instance : instances) {
             if (isPending(instance)) {
                 findings.add(pending(agent, instance));
-            } else if ("draining".equals(instance.getValue("status"))
-                    && !instance.containsKey("external")
-                    && !allowDrained) {
+            } else if ("draining".equals(instance.text("status")) && !instance.has("external") && !allowDrained) {
                 findings.add(drained(agent, instance));
             }
         }
@@ -169,24 +156,25 @@ public final class UpgradeGate {
     }
 
     /** Waiting does not help an instance that is critical. */
-    private static boolean isPending(JsonObject instance) {
-        return switch (String.valueOf(instance.getValue("status"))) {
+    private static boolean isPending(JsonReader instance) {
+        return switch (instance.text("status")) {
             case "starting", "suspect" -> true;
-            case "passing", "warning" -> !"registered".equals(instance.getValue("state"));
+            case "passing", "warning" -> !"registered".equals(instance.text("state"));
             default -> false;
         };
     }
 
-    private static Finding pending(String agent, JsonObject instance) {
+    private static Finding pending(String agent, JsonReader instance) {
         return new Finding(
-                instance.getValue("id") + " of " + agent + " gets no traffic yet: its status is "
-                        + instance.getValue("status") + ", its registration " + instance.getValue("state"),
-                "wait; if it lasts, see its checks with 'rollcall instances " + instance.getValue("service") + "'");
+                RegisteredNames.instance(instance) + " of " + agent + " gets no traffic yet: its status is "
+                        + instance.text("status") + ", its registration " + instance.text("state"),
+                "wait; if it lasts, see its checks with 'rollcall instances " + RegisteredNames.service(instance)
+                        + "'");
     }
 
-    private static Finding drained(String agent, JsonObject instance) {
-        String name = instance.getValue("service") + "/" + instance.getValue("id");
-        String reason = instance.getString("reason", "");
+    private static Finding drained(String agent, JsonReader instance) {
+        String name = RegisteredNames.service(instance) + "/" + instance.text("id");
+        String reason = instance.text("reason");
         return new Finding(
                 name + " of " + agent + " is drained, which a restart does not end"
                         + (reason.isEmpty() ? "" : ": " + reason),

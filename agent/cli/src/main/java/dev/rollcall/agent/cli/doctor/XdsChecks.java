@@ -1,9 +1,8 @@
 package dev.rollcall.agent.cli.doctor;
 
 import dev.rollcall.agent.cli.doctor.CheckOutcome.Finding;
-import io.vertx.core.json.JsonObject;
+import dev.rollcall.registry.model.JsonReader;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,24 +21,23 @@ final class XdsChecks {
         List<Finding> findings = new ArrayList<>();
         long streams = -1;
         for (Map.Entry<String, AgentReport> agent : report.agents().entrySet()) {
-            JsonObject xds = agent.getValue().xds();
+            JsonReader xds = agent.getValue().xds();
             if (xds == null) {
                 continue;
             }
-            streams = Math.max(0, streams) + xds.getLong("streams", 0L);
-            long rejections = xds.getLong("rejections", 0L);
-            JsonObject last = xds.getJsonObject("lastRejection");
+            streams = Math.max(0, streams) + xds.longNumber("streams");
+            long rejections = xds.longNumber("rejections");
+            JsonReader last = xds.child("lastRejection");
             String problem = "xDS clients of " + agent.getKey() + " have rejected " + rejections
                     + (rejections == 1 ? " response" : " responses") + " (NACK)";
-            if (last == null && rejections > 0) {
+            if (!last.has("time") && rejections > 0) {
                 findings.add(new Finding(
                         problem, "its log has the details, which only a user that may read all services gets here"));
-            } else if (last != null
-                    && Instant.parse(last.getString("time"))
-                            .isAfter(report.time().minus(RECENT))) {
+            } else if (last.has("time")
+                    && last.time("time").isAfter(report.time().minus(RECENT))) {
                 findings.add(new Finding(
-                        problem + "; at " + last.getString("time") + ", " + last.getString("client") + " a "
-                                + last.getString("type") + ": " + last.getString("message"),
+                        problem + "; at " + last.text("time") + ", " + last.text("client") + " a " + last.text("type")
+                                + ": " + last.text("message"),
                         ACTION));
             }
         }

@@ -1,7 +1,10 @@
 package dev.rollcall.agent.cli.migrate;
 
+import dev.rollcall.agent.cli.http.HttpCall;
+import dev.rollcall.agent.cli.http.HttpResult;
 import dev.rollcall.agent.cli.migrate.ImportReport.Kind;
 import dev.rollcall.agent.cli.migrate.ImportReport.Outcome;
+import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -47,52 +50,53 @@ final class ConsulCatalog {
     }
 
     /** A node in the catalog of one side. */
-    private record Node(JsonObject fields, JsonObject services, List<JsonObject> checks) {
+    private record Node(JsonReader fields, JsonReader services, List<JsonReader> checks) {
         static @Nullable Node read(ConsulApi api, String name) {
-            String path = "/v1/catalog/node/" + ConsulApi.escape(name) + "?consistent";
+            String path = "/v1/catalog/node/" + HttpCall.escape(name) + "?consistent";
             if (!(api.get(path) instanceof JsonObject entry)) {
                 return null;
             }
-            List<JsonObject> checks = new ArrayList<>();
-            api.forEachObject("/v1/health/node/" + ConsulApi.escape(name) + "?consistent", checks::add);
-            return new Node(api.object(path, entry.getValue("Node")), object(entry, "Services"), checks);
+            List<JsonReader> checks = new ArrayList<>();
+            api.forEachObject("/v1/health/node/" + HttpCall.escape(name) + "?consistent", checks::add);
+            return new Node(api.object(path, entry.getValue("Node")), new JsonReader(entry).child("Services"), checks);
         }
 
         boolean hasAgent() {
-            return checks.stream().anyMatch(check -> text(check, "CheckID").equals("serfHealth"));
+            return checks.stream().anyMatch(check -> check.text("CheckID").equals("serfHealth"));
         }
 
         /** The checks of a service, or of the node for the empty id. */
-        List<JsonObject> checksOf(String serviceId) {
+        List<JsonReader> checksOf(String serviceId) {
             return checks.stream()
-                    .filter(check -> text(check, "ServiceID").equals(serviceId))
+                    .filter(check -> check.text("ServiceID").equals(serviceId))
                     .toList();
         }
 
         /** What clients see of the node. */
         List<Object> summary() {
-            return List.of(text(fields, "Address"), object(fields, "Meta"));
+            return List.of(fields.text("Address"), fields.object("Meta"));
         }
 
         /** What clients see of a service. */
-        List<Object> summary(JsonObject service) {
-            String address = text(service, "Address");
-            JsonArray tags = Objects.requireNonNullElse(service.getJsonArray("Tags"), new JsonArray());
+        List<Object> summary(JsonReader service) {
+            String address = service.text("Address");
             return List.of(
-                    text(service, "Service"),
-                    address.isEmpty() ? text(fields, "Address") : address,
-                    service.getInteger("Port", 0),
-                    tags.stream().filter(tag -> !"".equals(tag)).collect(Collectors.toSet()),
-                    object(service, "Meta"),
-                    object(service, "Weights"));
+                    service.text("Service"),
+                    address.isEmpty() ? fields.text("Address") : address,
+                    service.number("Port"),
+                    service.texts("Tags").stream()
+                            .filter(tag -> !"".equals(tag))
+                            .collect(Collectors.toSet()),
+                    service.object("Meta"),
+                    service.object("Weights"));
         }
 
         /** Whether it has these checks. Rollcall finds the status of a check with a definition by itself. */
-        boolean hasAll(List<JsonObject> wanted) {
+        boolean hasAll(List<JsonReader> wanted) {
             return wanted.stream()
                     .allMatch(check -> checks.stream()
-                            .anyMatch(own -> text(own, "CheckID").equals(text(check, "CheckID"))
-                                    && (isRun(check) || text(own, "Status").equals(text(check, "Status")))));
+                            .anyMatch(own -> own.text("CheckID").equals(check.text("CheckID"))
+                                    && (isRun(check) || own.text("Status").equals(check.text("Status")))));
         }
     }
 
@@ -101,7 +105,7 @@ final class ConsulCatalog {
             planned.put(Kind.SERVICE, existing.getJsonArray("instances").size());
         }
         job.consul()
-                .forEachObject("/v1/catalog/nodes?consistent", node -> workers.submit(() -> copy(text(node, "Node"))));
+                .forEachObject("/v1/catalog/nodes?consistent", node -> workers.submit(() -> copy(node.text("Node"))));
         workers.await();
     }
 
@@ -110,16 +114,15 @@ final class ConsulCatalog {
         if (node == null) {
             return;
         }
-        List<JsonObject> services = node.services.fieldNames().stream()
-                .map(node.services::getJsonObject)
+        List<JsonReader> services = node.services.source().fieldNames().stream()
+                .map(node.services::child)
                 .toList();
         if (node.hasAgent()) {
             report.leaveOut("nodes with an agent", name);
             services.stream()
-                    .filter(service -> !text(service, "ID").equals("consul"))
+                    .filter(service -> !service.text("ID").equals("consul"))
                     .forEach(service -> report.leaveOut(
-                            "services of agents (register them with the agents of Rollcall)",
-                            text(service, "Service")));
+                            "services of agents (register them with the agents of Rollcall)", service.text("Service")));
             return;
         }
         Node existing = Node.read(job.rollcall(), name);
@@ -132,19 +135,20 @@ final class ConsulCatalog {
             return;
         }
         JsonObject request = only(node.fields, List.of("Node", "ID", "Address", "TaggedAddresses"))
-                .put("NodeMeta", object(node.fields, "Meta"));
-        List<JsonObject> checks = node.checksOf("");
+                .put("NodeMeta", node.fields.object("Meta"));
+        List<JsonReader> checks = node.checksOf("");
         boolean same = existing != null && existing.summary().equals(node.summary()) && existing.hasAll(checks);
         Outcome outcome = register(Kind.NODE, name, existing != null, same, request.copy(), checks);
-        for (JsonObject service : services) {
-            String item = name + "/" + text(service, "ID");
-            JsonObject known = existing == null ? null : existing.services.getJsonObject(text(service, "ID"));
-            List<JsonObject> own = node.checksOf(text(service, "ID"));
+        for (JsonReader service : services) {
+            String item = name + "/" + service.text("ID");
+            boolean known = existing != null && existing.services.has(service.text("ID"));
+            List<JsonReader> own = node.checksOf(service.text("ID"));
             boolean equal = existing != null
-                    && known != null
-                    && existing.summary(known).equals(node.summary(service))
+                    && known
+                    && existing.summary(existing.services.child(service.text("ID")))
+                            .equals(node.summary(service))
                     && existing.hasAll(own);
-            if (!List.of("", "typical").contains(text(service, "Kind"))) {
+            if (!List.of("", "typical").contains(service.text("Kind"))) {
                 report.leaveOut("proxies and gateways of the mesh", item);
             } else if (!equal && (outcome == Outcome.REFUSED || outcome == Outcome.DIFFERENT)) {
                 // It would get another address or status than in Consul.
@@ -153,11 +157,11 @@ final class ConsulCatalog {
                 register(
                         Kind.SERVICE,
                         item,
-                        known != null,
+                        known,
                         equal,
                         request.copy().put("Service", only(service, SERVICE_FIELDS)),
                         own);
-                if (object(service, "Connect").getBoolean("Native", false)) {
+                if (service.child("Connect").flag("Native")) {
                     report.leaveOut("the setting Connect.Native of services", item);
                 }
             }
@@ -166,7 +170,7 @@ final class ConsulCatalog {
 
     /** The checks are in the same request, so that a failing service gets no traffic. */
     private Outcome register(
-            Kind kind, String name, boolean exists, boolean same, JsonObject request, List<JsonObject> checks) {
+            Kind kind, String name, boolean exists, boolean same, JsonObject request, List<JsonReader> checks) {
         Outcome outcome = same
                 ? Outcome.UNCHANGED
                 : !exists ? Outcome.COPIED : job.overwrite() ? Outcome.REPLACED : Outcome.DIFFERENT;
@@ -176,7 +180,7 @@ final class ConsulCatalog {
                     "Checks",
                     new JsonArray(
                             checks.stream().map(check -> copyOf(check, name)).toList()));
-            ConsulApi.Response response = send(request.put(DRY_RUN, job.dryRun()), name);
+            HttpResult response = send(request.put(DRY_RUN, job.dryRun()), name);
             outcome = response.ok() ? outcome : Outcome.REFUSED;
             reason = response.reason();
         }
@@ -186,56 +190,48 @@ final class ConsulCatalog {
             reason = "a cluster has at most " + limit + " external " + kind.plural;
         }
         report.add(kind, name, outcome, reason);
-        for (JsonObject check : outcome == Outcome.REFUSED ? List.<JsonObject>of() : checks) {
+        for (JsonReader check : outcome == Outcome.REFUSED ? List.<JsonReader>of() : checks) {
             report.note(
                     isRun(check)
                             ? "checks that a voter runs, so that each voter has to reach their targets"
                             : "checks that keep their status until a client registers them again",
-                    name + "/" + text(check, "CheckID"));
+                    name + "/" + check.text("CheckID"));
         }
         return outcome;
     }
 
-    private ConsulApi.Response send(JsonObject request, String name) {
-        ConsulApi.Response response =
+    private HttpResult send(JsonObject request, String name) {
+        HttpResult response =
                 job.rollcall().put("/v1/catalog/register", request.toBuffer().getBytes());
         if (job.dryRun() && response.body().contains(DRY_RUN)) {
             report.note("items that may be refused, which an agent before 0.3.0 cannot tell", name);
-            return new ConsulApi.Response(200, "");
+            return new HttpResult(200, "");
         }
         return response;
     }
 
     /** Consul itself does not run the checks of its catalog. Rollcall does, and would delete a service that nothing registers again. */
-    private JsonObject copyOf(JsonObject check, String owner) {
+    private JsonObject copyOf(JsonReader check, String owner) {
         JsonObject copy = only(check, CHECK_FIELDS).copy();
-        Object limit = object(copy, "Definition").remove(DEREGISTER_AFTER);
+        Object limit = new JsonReader(copy).object("Definition").remove(DEREGISTER_AFTER);
         if (limit != null && !List.of("", "0", "0s").contains(limit.toString())) {
-            report.leaveOut("the setting " + DEREGISTER_AFTER + " of checks", owner + "/" + text(check, "CheckID"));
+            report.leaveOut("the setting " + DEREGISTER_AFTER + " of checks", owner + "/" + check.text("CheckID"));
         }
         return copy;
     }
 
     /** Whether the definition of a check has a target. */
-    private static boolean isRun(JsonObject check) {
-        JsonObject definition = object(check, "Definition");
+    private static boolean isRun(JsonReader check) {
+        JsonReader definition = check.child("Definition");
         return Stream.of("HTTP", "TCP", "GRPC")
-                .anyMatch(field -> !text(definition, field).isEmpty());
+                .anyMatch(field -> !definition.text(field).isEmpty());
     }
 
-    private static JsonObject only(JsonObject all, List<String> fields) {
+    private static JsonObject only(JsonReader all, List<String> fields) {
         JsonObject selected = new JsonObject();
         fields.stream()
-                .filter(field -> all.getValue(field) != null)
-                .forEach(field -> selected.put(field, all.getValue(field)));
+                .filter(all::has)
+                .forEach(field -> selected.put(field, all.source().getValue(field)));
         return selected;
-    }
-
-    private static String text(JsonObject object, String field) {
-        return Objects.requireNonNullElse(object.getString(field), "");
-    }
-
-    private static JsonObject object(JsonObject object, String field) {
-        return Objects.requireNonNullElse(object.getJsonObject(field), new JsonObject());
     }
 }

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.cli.migrate;
 
+import dev.rollcall.agent.cli.http.HttpResult;
 import io.vertx.core.json.JsonArray;
 import java.util.List;
 import java.util.stream.Stream;
@@ -40,7 +41,7 @@ public record ConsulImport(ConsulApi consul, ConsulApi rollcall, String prefix, 
         if (consul.isRollcall()) {
             throw new CopyException(consul + " is an agent of Rollcall: name Consul with --from");
         }
-        ConsulApi.Response leader = consul.send("/v1/status/leader", null, null);
+        HttpResult leader = consul.send("/v1/status/leader", null, null);
         if (!leader.ok() || !leader.body().startsWith("\"")) {
             throw new CopyException(consul + " returned " + leader.reason() + " for /v1/status/leader: check --from"
                     + " and its scheme, and --datacenter");
@@ -68,12 +69,12 @@ public record ConsulImport(ConsulApi consul, ConsulApi rollcall, String prefix, 
                         CONFIG_KINDS.stream().map(kind -> new Feature(MESH_SETTINGS, "/v1/config/" + kind, "Name")))
                 .forEach(feature -> {
                     // Other errors mean that this Consul lacks the feature.
-                    ConsulApi.Response response = consul.send(
+                    HttpResult response = consul.send(
                             feature.path,
                             null,
                             element -> report.leaveOut(
                                     feature.what,
-                                    consul.object(feature.path, element).getString(feature.field, "")));
+                                    consul.object(feature.path, element).text(feature.field)));
                     if (response.status() == 403) {
                         report.note("lists that the token may not read", feature.path);
                     }

@@ -1,13 +1,14 @@
 package dev.rollcall.agent.cli.migrate;
 
+import dev.rollcall.agent.cli.http.HttpCall;
+import dev.rollcall.agent.cli.http.HttpResult;
 import dev.rollcall.agent.cli.migrate.ImportReport.Kind;
 import dev.rollcall.agent.cli.migrate.ImportReport.Outcome;
+import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.HashSet;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.LongStream;
 
@@ -25,15 +26,15 @@ final class ConsulKeys {
 
     void copy(Workers workers) {
         job.consul().forEachObject("/v1/session/list", session -> {
-            report.leaveOut("sessions", session.getString("Name", ""));
-            if ("delete".equals(session.getString("Behavior"))) {
-                deleting.add(session.getString("ID"));
+            report.leaveOut("sessions", session.text("Name"));
+            if ("delete".equals(session.text("Behavior"))) {
+                deleting.add(session.text("ID"));
             }
         });
         String prefix = path(job.prefix());
         LongStream.Builder seen = LongStream.builder();
         job.consul().forEachObject(prefix + "?recurse&consistent", entry -> {
-            seen.add(hash(entry.getString("Key")));
+            seen.add(hash(entry.text("Key")));
             workers.submit(() -> copy(entry));
         });
         workers.await();
@@ -46,7 +47,7 @@ final class ConsulKeys {
     }
 
     private static String path(String key) {
-        return "/v1/kv/" + ConsulApi.escape(key);
+        return "/v1/kv/" + HttpCall.escape(key);
     }
 
     /** FNV-1a. */
@@ -54,9 +55,9 @@ final class ConsulKeys {
         return key.chars().asLongStream().reduce(0xcbf29ce484222325L, (hash, c) -> (hash ^ c) * 0x100000001b3L);
     }
 
-    private void copy(JsonObject entry) {
-        String key = entry.getString("Key");
-        String session = Objects.requireNonNullElse(entry.getString("Session"), "");
+    private void copy(JsonReader entry) {
+        String key = entry.text("Key");
+        String session = entry.text("Session");
         if (deleting.contains(session)) {
             report.leaveOut("keys that end with their session", key);
             return;
@@ -70,7 +71,7 @@ final class ConsulKeys {
             return;
         }
         // No key has the highest index, so a dry run gets the refusals of a write without its effect.
-        ConsulApi.Response created = write(entry, job.dryRun() ? Long.MAX_VALUE : 0);
+        HttpResult created = write(entry, job.dryRun() ? Long.MAX_VALUE : 0);
         if (!created.ok()) {
             report.add(Kind.KEY, key, Outcome.REFUSED, created.reason());
         } else if (isTrue(created)) {
@@ -81,39 +82,37 @@ final class ConsulKeys {
     }
 
     /** Handles a key that may exist in Rollcall. */
-    private Outcome compare(JsonObject entry) {
-        String path = path(entry.getString("Key"));
+    private Outcome compare(JsonReader entry) {
+        String path = path(entry.text("Key"));
         if (!(job.rollcall().get(path) instanceof JsonArray found)) {
             return job.dryRun() ? Outcome.COPIED : Outcome.DIFFERENT;
         }
-        JsonObject existing = found.getJsonObject(0);
+        JsonReader existing = job.rollcall().object(path, found.getValue(0));
         if (Arrays.equals(value(entry), value(existing)) && flags(entry).equals(flags(existing))) {
             return Outcome.UNCHANGED;
         }
         // The holder of a lock relies on its value.
-        boolean replace = job.overwrite()
-                && Objects.requireNonNullElse(existing.getString("Session"), "").isEmpty();
-        return replace && (job.dryRun() || isTrue(write(entry, existing.getLong("ModifyIndex"))))
+        boolean replace = job.overwrite() && existing.text("Session").isEmpty();
+        return replace && (job.dryRun() || isTrue(write(entry, existing.longNumber("ModifyIndex"))))
                 ? Outcome.REPLACED
                 : Outcome.DIFFERENT;
     }
 
     /** Writes a key if it has this index; 0 if it must not exist. */
-    private ConsulApi.Response write(JsonObject entry, long index) {
-        return job.rollcall()
-                .put(path(entry.getString("Key")) + "?cas=" + index + "&flags=" + flags(entry), value(entry));
+    private HttpResult write(JsonReader entry, long index) {
+        return job.rollcall().put(path(entry.text("Key")) + "?cas=" + index + "&flags=" + flags(entry), value(entry));
     }
 
-    private static boolean isTrue(ConsulApi.Response response) {
+    private static boolean isTrue(HttpResult response) {
         return response.ok() && response.body().strip().equals("true");
     }
 
-    private static byte[] value(JsonObject entry) {
-        return Base64.getDecoder().decode(Objects.requireNonNullElse(entry.getString("Value"), ""));
+    private static byte[] value(JsonReader entry) {
+        return Base64.getDecoder().decode(entry.text("Value"));
     }
 
     /** Flags are unsigned, and can exceed a long. */
-    private static String flags(JsonObject entry) {
-        return String.valueOf(entry.getValue("Flags", 0));
+    private static String flags(JsonReader entry) {
+        return String.valueOf(entry.source().getValue("Flags", 0));
     }
 }

@@ -1,16 +1,12 @@
 package dev.rollcall.agent.cli.run;
 
-import io.vertx.core.json.DecodeException;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
+import dev.rollcall.agent.cli.http.HttpCall;
+import dev.rollcall.agent.cli.http.HttpResult;
+import dev.rollcall.registry.model.JsonReader;
 import java.io.IOException;
-import java.net.UnixDomainSocketAddress;
-import java.nio.channels.Channels;
-import java.nio.channels.SocketChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -32,14 +28,14 @@ final class FirstRegistration {
         long deadline = System.nanoTime() + START_NANOS;
         boolean started = false;
         while (wanted.getAsBoolean() && System.nanoTime() - deadline < 0) {
-            List<JsonObject> services = services(socket);
+            List<JsonReader> services = services(socket);
             if (services != null) {
-                for (JsonObject service : services) {
-                    if (service.getString("refusal") != null) {
-                        return service.getString("refusal");
+                for (JsonReader service : services) {
+                    if (service.has("refusal")) {
+                        return service.text("refusal");
                     }
                 }
-                if (services.stream().allMatch(service -> "registered".equals(service.getString("state")))) {
+                if (services.stream().allMatch(service -> "registered".equals(service.text("state")))) {
                     return null;
                 }
                 if (!started) {
@@ -53,32 +49,12 @@ final class FirstRegistration {
     }
 
     /** Returns null while the agent starts, and no services if it does not show them. */
-    private static @Nullable List<JsonObject> services(Path socket) {
-        try (SocketChannel agent = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
-            // A blocking channel has no timeout.
-            CompletableFuture.delayedExecutor(STORE_NANOS, TimeUnit.NANOSECONDS).execute(() -> close(agent));
-            agent.write(StandardCharsets.US_ASCII.encode("GET /v1/agent HTTP/1.0\r\nHost: localhost\r\n\r\n"));
-            String[] response = new String(Channels.newInputStream(agent).readNBytes(MAX_BYTES), StandardCharsets.UTF_8)
-                    .split("\r\n\r\n", 2);
-            if (response.length < 2 || response[0].startsWith("HTTP/1.0 503")) {
-                return null;
-            }
-            return new JsonObject(response[1])
-                    .getJsonArray("services", new JsonArray()).stream()
-                            .map(JsonObject.class::cast)
-                            .toList();
+    private static @Nullable List<JsonReader> services(Path socket) {
+        try {
+            HttpResult response = HttpCall.get(socket, "/v1/agent", Duration.ofNanos(STORE_NANOS), MAX_BYTES);
+            return response.status() == 503 ? null : response.json().children("services");
         } catch (IOException e) {
             return null;
-        } catch (DecodeException e) {
-            return List.of();
-        }
-    }
-
-    private static void close(SocketChannel agent) {
-        try {
-            agent.close();
-        } catch (IOException e) {
-            // Its read has failed too.
         }
     }
 }

@@ -1,6 +1,5 @@
 package dev.rollcall.agent.cli.template;
 
-import dev.rollcall.net.text.HostNames;
 import dev.rollcall.net.text.TextFile;
 import freemarker.core.ParseException;
 import freemarker.core.TemplateClassResolver;
@@ -120,8 +119,8 @@ final class ConfigTemplate {
             if (arguments.size() != 1 || !(arguments.get(0) instanceof TemplateScalarModel name)) {
                 throw new TemplateModelException(function + " needs one name, as in " + function + "(\"web\")");
             }
-            if (!HostNames.isLabel(name.getAsString())) {
-                throw new TemplateModelException(HostNames.noLabel("service name", name.getAsString()));
+            if (name.getAsString().isBlank()) {
+                throw new TemplateModelException("the name of the service is empty");
             }
             return list(lists, name.getAsString(), resolve);
         };

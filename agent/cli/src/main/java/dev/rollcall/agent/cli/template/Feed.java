@@ -1,8 +1,10 @@
 package dev.rollcall.agent.cli.template;
 
+import dev.rollcall.agent.cli.http.RegisteredNames;
 import dev.rollcall.net.Authority;
 import dev.rollcall.net.Backoff;
-import io.vertx.core.json.JsonArray;
+import dev.rollcall.net.text.Labels;
+import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonObject;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
@@ -11,16 +13,15 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,7 +79,7 @@ final class Feed implements AutoCloseable {
     }
 
     private void follow() {
-        String path = "/v1/services" + (service.equals(NAMES) ? "" : "/" + service);
+        String path = "/v1/services" + (service.equals(NAMES) ? "" : "/" + Labels.of(service));
         for (int agent = 0; !closed; agent = (agent + 1) % agents.count()) {
             try (InputStream stream = agents.streams().open(agent, path)) {
                 read(new BufferedInputStream(stream));
@@ -97,12 +98,12 @@ final class Feed implements AutoCloseable {
 
     /** An agent sends the data of an event in one line. */
     private void read(InputStream stream) throws IOException {
-        SortedSet<String> names = new TreeSet<>();
+        Map<String, String> names = new HashMap<>();
         boolean hasList = false;
         while (!closed) {
             String line = readLine(stream);
             if (line.startsWith("data:")) {
-                JsonObject event = new JsonObject(line.substring("data:".length()));
+                JsonReader event = new JsonReader(new JsonObject(line.substring("data:".length())));
                 received(event, service.equals(NAMES) ? names(event, names) : endpoints(event));
                 hasList = true;
                 backoff.reset();
@@ -134,10 +135,10 @@ final class Feed implements AutoCloseable {
         }
     }
 
-    private synchronized void received(JsonObject event, List<Object> items) throws IOException {
+    private synchronized void received(JsonReader event, List<Object> items) throws IOException {
         List<Object> before = list.get();
-        boolean stale = event.getBoolean("stale", false);
-        if (stale || event.getBoolean("incomplete", false)) {
+        boolean stale = event.flag("stale");
+        if (stale || event.flag("incomplete")) {
             list.offerUnreliable(items);
             if (!Objects.equals(before, list.get())) {
                 changed.run();
@@ -147,7 +148,7 @@ final class Feed implements AutoCloseable {
                             ? "the agent has lost contact with the quorum"
                             : "the agent lacks the memory for all instances");
         }
-        if (event.getBoolean("reset", false)) {
+        if (event.flag("reset")) {
             list.distrust();
         }
         if (list.offer(items)) {
@@ -178,41 +179,37 @@ final class Feed implements AutoCloseable {
         }
     }
 
-    /** Events after the first one contain only the changes. */
-    private static List<Object> names(JsonObject event, SortedSet<String> names) {
-        if (event.getBoolean("reset", false)) {
+    /** Events after the first one contain only the changes. The map has the registered names by label. */
+    private static List<Object> names(JsonReader event, Map<String, String> names) {
+        if (event.flag("reset")) {
             names.clear();
         }
-        event.getJsonArray("removed", new JsonArray()).forEach(name -> names.remove((String) name));
-        objects(event.getJsonArray("services")).forEach(summary -> names.add(summary.getString("name")));
-        return List.copyOf(names);
+        event.texts("removed").forEach(names::remove);
+        for (JsonReader summary : event.require("services").children("services")) {
+            names.put(summary.text("name"), RegisteredNames.ofSummary(summary));
+        }
+        return List.copyOf(new TreeSet<>(names.values()));
     }
 
     /** As for gateways, a service without a port is no endpoint. */
-    private static List<Object> endpoints(JsonObject event) {
-        return objects(event.getJsonArray("endpoints"))
-                .filter(record -> record.getInteger("port", 0) != 0)
-                .sorted(Comparator.comparing(record -> record.getString("id")))
+    private static List<Object> endpoints(JsonReader event) {
+        return event.require("endpoints").children("endpoints").stream()
+                .filter(record -> record.number("port") != 0)
+                .sorted(Comparator.comparing(record -> record.text("id")))
                 .<Object>map(Feed::endpoint)
                 .toList();
     }
 
-    private static Map<String, Object> endpoint(JsonObject record) {
-        return new TreeMap<>(Map.<String, Object>of(
-                "id", record.getString("id"),
-                "address", record.getString("address"),
-                "port", record.getInteger("port"),
-                "hostport", new Authority(record.getString("address"), record.getInteger("port")).toString(),
-                "status", record.getString("status"),
-                "zone", record.getString("zone", ""),
-                "weight", record.getInteger("weight"),
-                "tags", record.getJsonArray("tags", new JsonArray()).stream().toList(),
-                "meta",
-                        new TreeMap<>(
-                                record.getJsonObject("meta", new JsonObject()).getMap())));
-    }
-
-    private static Stream<JsonObject> objects(JsonArray array) {
-        return array.stream().map(JsonObject.class::cast);
+    /** Templates get every field that the agent sends. */
+    private static Map<String, Object> endpoint(JsonReader record) {
+        Map<String, Object> fields =
+                new TreeMap<>(record.require("id", "address").source().getMap());
+        fields.put("name", RegisteredNames.service(record));
+        fields.putIfAbsent("registeredId", record.text("id"));
+        fields.put("hostport", new Authority(record.text("address"), record.number("port")).toString());
+        // Agents of 0.2.0 can send the weight 0, which nginx rejects.
+        fields.put("weight", Math.max(1, record.number("weight")));
+        fields.put("meta", new TreeMap<>(record.textMap("meta")));
+        return fields;
     }
 }

@@ -45,7 +45,7 @@ final class ResolvedLists implements AutoCloseable {
     }
 
     /**
-     * Returns the instances that have an IP address, each with a weight of at least 1.
+     * Returns the instances that have an IP address.
      *
      * @param timeout how long to wait for the lookups of new names
      */
@@ -78,7 +78,6 @@ final class ResolvedLists implements AutoCloseable {
         Map<Object, Object> fields = new TreeMap<>((Map<?, ?>) instance);
         fields.put("address", address);
         fields.put("hostport", new Authority(address, (int) Objects.requireNonNull(fields.get("port"))).toString());
-        fields.replace("weight", 0, 1);
         return fields;
     }
 

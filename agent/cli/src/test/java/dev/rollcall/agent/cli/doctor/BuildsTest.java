@@ -2,6 +2,7 @@ package dev.rollcall.agent.cli.doctor;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.rollcall.agent.cli.http.HttpResult;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -19,6 +20,6 @@ class BuildsTest {
             """)
     void namesBuild(String versions, String metrics, String name) {
         MetricSamples samples = MetricSamples.parse(metrics.replace(" ", " 0\n") + " 0\n");
-        assertEquals(name, Builds.name(new AgentApi.Response(200, versions, 0), samples));
+        assertEquals(name, Builds.name(new HttpResult(200, versions), samples));
     }
 }

@@ -4,10 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.cli.doctor.AgentReport.ClockOffset;
+import dev.rollcall.agent.cli.http.HttpResult;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.tls.CertificateAuthority;
 import dev.rollcall.agent.tls.CertificateAuthority.Use;
 import dev.rollcall.agent.tls.CertificateAuthority.Validity;
+import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayInputStream;
@@ -144,10 +146,18 @@ class DiagnosisTest {
                                     clocks.get(i))
                             : AgentReport.unreachable(AgentReport.Cause.OTHER, failure));
         }
-        List<ListedMember> list = ListedMember.parse(members.encode());
+        List<ListedMember> list = ListedMember.parse(new HttpResult(200, members.encode()));
         Endpoint given = new Endpoint("10.0.0.1", 2379);
         return new ClusterReport(
-                NOW, List.of(given), reports, Map.of(given, list), list, ports, services, events, listed);
+                NOW,
+                List.of(given),
+                reports,
+                Map.of(given, list),
+                list,
+                ports,
+                readers(services),
+                readers(events),
+                readers(listed));
     }
 
     /** Otherwise all checks would be skipped, and the result would be that there is no problem. */
@@ -194,7 +204,7 @@ class DiagnosisTest {
                 null,
                 List.of(),
                 List.of(),
-                JsonObject.of("streams", 1, "rejections", 2, "lastRejection", last));
+                new JsonReader(JsonObject.of("streams", 1, "rejections", 2, "lastRejection", last)));
         CheckOutcome check = XdsChecks.xds(new ClusterReport(
                         NOW,
                         List.of(NOWHERE),
@@ -637,7 +647,7 @@ class DiagnosisTest {
 
     @Test
     void saysNothingOfServicesOfAnotherProgram() {
-        AgentApi other = (endpoint, path) -> new AgentApi.Response(200, "[{\"id\":7}]", 0);
+        AgentApi other = (endpoint, path) -> new HttpResult(200, "[{\"id\":7}]");
         List<CheckOutcome> checks = Diagnosis.of(other, List.of(NOWHERE)).checks();
         assertEquals(1, checks.size());
         assertEquals(
@@ -660,7 +670,7 @@ class DiagnosisTest {
                 {"instances":[{"id":"o-0","status":"draining"},{"id":"o-1","status":"critical","reason":"http://h/?k=1: refused",
                 "checks":[{"name":"http://h/?k=1","status":"critical"},{"name":"b","status":"passing"}]}]}
                 """);
-        AgentApi agent = (endpoint, path) -> new AgentApi.Response(200, responses.getOrDefault(path, ""), 0);
+        AgentApi agent = (endpoint, path) -> new HttpResult(200, responses.getOrDefault(path, ""));
         assertContains(
                 beginning + "o-1 of orders, check http://h/?(hidden) is critical: refused",
                 Diagnosis.of(agent, List.of(NOWHERE)).checks().toString());
@@ -742,5 +752,9 @@ class DiagnosisTest {
         assertEquals(Map.of("d", 2.5), samples.byLabel("a", "c"));
         assertEquals(7, samples.value("a_total"));
         assertTrue(Double.isNaN(samples.value("a")));
+    }
+
+    private static List<JsonReader> readers(List<JsonObject> objects) {
+        return objects.stream().map(JsonReader::new).toList();
     }
 }

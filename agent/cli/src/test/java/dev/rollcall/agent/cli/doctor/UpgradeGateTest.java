@@ -3,6 +3,7 @@ package dev.rollcall.agent.cli.doctor;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.cli.http.HttpResult;
 import dev.rollcall.agent.client.Endpoint;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -54,7 +55,7 @@ class UpgradeGateTest {
                             "started":"1970-01-01T00:00:02Z","services":["web"],"instances":1}],
                  "instances":[{"service":"web","id":"w1","agent":{"id":"side","epoch":%d},"status":"%s"}],
                  "checks":[]}""".formatted(state, version, epoch, status);
-        AgentApi api = (endpoint, path) -> new AgentApi.Response(path.endsWith("/checks") ? reply : 200, body, 0);
+        AgentApi api = (endpoint, path) -> new HttpResult(path.endsWith("/checks") ? reply : 200, body);
         var findings =
                 new UpgradeGate(api, ENDPOINTS, false).instances(name, "3").findings();
         assertEquals(expected.isEmpty(), findings.isEmpty(), findings::toString);
@@ -62,7 +63,6 @@ class UpgradeGateTest {
     }
 
     private static CheckOutcome instances(int status, String body) {
-        return new UpgradeGate((endpoint, path) -> new AgentApi.Response(status, body, 0), ENDPOINTS, false)
-                .instances();
+        return new UpgradeGate((endpoint, path) -> new HttpResult(status, body), ENDPOINTS, false).instances();
     }
 }

@@ -69,7 +69,7 @@ class ConfigTemplateTest {
         assertError(
                 ":3: The following has evaluated to null or missing: i.adress",
                 "<#list service(\"web\") as i>\n\n${i.adress}</#list>");
-        assertError(":1: service name 'A/b' is not a DNS label", "${service(\"A/b\")?size}");
+        assertError(":1: the name of the service is empty", "${service(\"\")?size}");
         assertError(":2: templates are in FreeMarker's language", "a\n{{ range service \"web\" }}{{ end }}");
         assertError(":1: ", "${\"freemarker.template.utility.Execute\"?new()(\"true\")}");
         assertError(":1: ", "<#include \"other\">");

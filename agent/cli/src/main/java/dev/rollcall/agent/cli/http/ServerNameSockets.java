@@ -1,4 +1,4 @@
-package dev.rollcall.agent.cli.migrate;
+package dev.rollcall.agent.cli.http;
 
 import java.io.IOException;
 import java.net.InetAddress;
