@@ -1,7 +1,7 @@
 package dev.rollcall.agent.reload;
 
 import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.config.ServiceSource;
+import dev.rollcall.agent.definition.ServiceSource;
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.runtime.RuntimeFiles;
 import dev.rollcall.registry.local.Reconfiguration;

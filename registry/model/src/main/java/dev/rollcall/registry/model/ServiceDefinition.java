@@ -181,7 +181,7 @@ public record ServiceDefinition(
         return toBuilder()
                 .id(instance)
                 .address(host)
-                .checks(withIds(instance, probes))
+                .checks(withIds(id == null ? instance : registeredId(), probes))
                 .attributes(given -> address == null ? given.withAddressInherited(true) : given)
                 .build();
     }
@@ -215,7 +215,7 @@ public record ServiceDefinition(
 
     /** Returns the definition with an id for each check, as {@link #at} sets them. The definition must have an id. */
     public ServiceDefinition withCheckIds() {
-        return withChecks(withIds(Objects.requireNonNull(id), checks));
+        return withChecks(withIds(registeredId(), checks));
     }
 
     /**
@@ -296,10 +296,10 @@ public record ServiceDefinition(
             return this;
         }
 
-        /** Sets an id that need not be a DNS label. */
-        public Builder registeredId(String given) {
-            id = labelOf("service id", given);
-            attributes = attributes.withNames(attributes.name(), given.equals(id) ? "" : given);
+        /** Sets an id that need not be a DNS label; null for the default. */
+        public Builder registeredId(@Nullable String given) {
+            id = given == null ? null : labelOf("service id", given);
+            attributes = attributes.withNames(attributes.name(), given == null || given.equals(id) ? "" : given);
             return this;
         }
 

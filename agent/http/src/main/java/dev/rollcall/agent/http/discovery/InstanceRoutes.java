@@ -4,6 +4,7 @@ import dev.rollcall.agent.access.ChangeFailures;
 import dev.rollcall.agent.access.Gate;
 import dev.rollcall.agent.access.Permit;
 import dev.rollcall.agent.access.ReadScope;
+import dev.rollcall.agent.definition.ServiceConfig;
 import dev.rollcall.agent.http.AllowedMethods;
 import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.Parameters;
@@ -11,6 +12,7 @@ import dev.rollcall.agent.http.Problem;
 import dev.rollcall.agent.http.RequestFailures;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
+import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.registration.Registrar;
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.registry.external.ExternalServices;
@@ -19,10 +21,12 @@ import dev.rollcall.registry.local.OverrideChange;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.DnsLabel;
+import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.Status;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
@@ -45,9 +49,10 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Routes that change any instance and register external services: {@code /v1/services/{name}/instances/{id}} and {@code /v1/external}. */
+/** Routes that register and change instances: {@code /v1/services/{name}/instances/{id}} and {@code /v1/external}. */
 public final class InstanceRoutes {
     private static final int MAX_BODY_BYTES = 64 << 10;
+    private static final int MAX_DEFINITION_BYTES = 512 << 10;
     private static final String INSTANCE = "/v1/services/:name/instances/:id";
 
     private static final List<String> OVERRIDE_FIELDS = List.of("drain", "weight", "tags", "reason", "until", "for");
@@ -58,8 +63,9 @@ public final class InstanceRoutes {
     private final Registrar registrar;
     private final ExternalServices external;
     private final Gate gate;
-    private final BodyReader bodies =
-            new BodyReader(new BodyMemory(HeapShares.ofThisProcess().instanceRequestBytes()), MAX_BODY_BYTES);
+    private final BodyMemory memory = new BodyMemory(HeapShares.ofThisProcess().instanceRequestBytes());
+    private final BodyReader bodies = new BodyReader(memory, MAX_BODY_BYTES);
+    private final BodyReader definitions = new BodyReader(memory, MAX_DEFINITION_BYTES);
 
     public InstanceRoutes(Registrar registrar, ExternalServices external, Gate gate) {
         this.registrar = registrar;
@@ -68,6 +74,11 @@ public final class InstanceRoutes {
     }
 
     public void mountOn(Router router) {
+        write(router.put(INSTANCE), context -> definitions.read(context, body -> put(context, body)));
+        write(router.delete(INSTANCE), this::delete);
+        router.route(INSTANCE).handler(AllowedMethods.refuse("PUT, DELETE", Problem::send));
+        write(router.put(INSTANCE + "/checks/:check"), withBody(List.of("status", "output"), this::report));
+        router.route(INSTANCE + "/checks/:check").handler(AllowedMethods.refuse("PUT", Problem::send));
         write(router.post(INSTANCE + "/override"), withBody(OVERRIDE_FIELDS, this::override));
         write(
                 router.delete(INSTANCE + "/override"),
@@ -102,7 +113,57 @@ public final class InstanceRoutes {
         return context -> bodies.read(
                 context,
                 body -> Future.succeededFuture(body)
-                        .compose(bytes -> handler.apply(context, RequestBody.parse(Buffer.buffer(bytes), fields))));
+                        .compose(bytes -> handler.apply(
+                                context,
+                                RequestBody.parse(
+                                        bytes.length == 0 ? Buffer.buffer("{}") : Buffer.buffer(bytes), fields))));
+    }
+
+    private Future<JsonObject> put(RoutingContext context, byte[] body) {
+        Registrar.IdScope scope = switch (context.request().getParam("scope", "service")) {
+            case "service" -> Registrar.IdScope.SERVICE;
+            case "agent" -> Registrar.IdScope.AGENT;
+            default -> throw RequestBody.invalid("scope has to be service or agent");
+        };
+        JsonArray warnings = new JsonArray();
+        ServiceDefinition definition =
+                ServiceConfig.ofRequest(body, context.pathParam("name"), context.pathParam("id"), warnings::add);
+        return registrar
+                .register(Permit.of(context), definition, scope, false)
+                .map(found ->
+                        found.orElseThrow(() -> new RejectedException(409, "another request has deregistered it")))
+                .map(InstanceRecord::encode)
+                .map(record -> warnings.isEmpty() ? record : record.put("warnings", warnings));
+    }
+
+    private Future<JsonObject> delete(RoutingContext context) {
+        return registrar
+                .deregister(Permit.of(context), context.pathParam("name"), context.pathParam("id"))
+                .map(InstanceRoutes::labels);
+    }
+
+    private Future<JsonObject> report(RoutingContext context, RequestBody body) {
+        String status = body.has("status") ? body.text("status") : "passing";
+        if (!List.of("passing", "warning", "critical").contains(status)
+                || context.queryParams().contains("status")) {
+            throw RequestBody.invalid("send the status in the body: passing, warning or critical");
+        }
+        String name = context.pathParam("name");
+        String id = context.pathParam("id");
+        return registrar
+                .checks()
+                .report(
+                        Permit.of(context),
+                        name,
+                        id,
+                        context.pathParam("check"),
+                        Status.parse(status),
+                        body.text("output"))
+                .map(InstanceRoutes::labels);
+    }
+
+    private static JsonObject labels(Instance instance) {
+        return JsonObject.of("service", instance.service(), "id", instance.id());
     }
 
     private Future<JsonObject> override(RoutingContext context, RequestBody body) {

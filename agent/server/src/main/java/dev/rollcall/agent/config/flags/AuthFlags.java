@@ -2,6 +2,7 @@ package dev.rollcall.agent.config.flags;
 
 import dev.rollcall.agent.access.AccessPolicy;
 import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.Values;
 import dev.rollcall.agent.base.WatchedFile;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.member.api.MemberConfig;

@@ -3,13 +3,14 @@ package dev.rollcall.agent.config.flags;
 import dev.rollcall.agent.backup.BackupConfig;
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.HttpUrl;
+import dev.rollcall.agent.base.Values;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfiguredRole;
 import dev.rollcall.agent.config.HostName;
 import dev.rollcall.agent.config.LogFormat;
 import dev.rollcall.agent.config.LogLevel;
-import dev.rollcall.agent.config.ServiceSource;
 import dev.rollcall.agent.config.UnixSocketUrl;
+import dev.rollcall.agent.definition.ServiceSource;
 import dev.rollcall.agent.grpc.ConnectionLimits;
 import dev.rollcall.agent.grpc.KeepaliveTimes;
 import dev.rollcall.agent.member.api.MemberConfig;
@@ -90,9 +91,9 @@ public final class ConfigLoader {
         String name = settings.value(Flag.NAME, role == ConfiguredRole.AUTO ? hostName : "default", ConfigLoader::name);
         Path dataDir = dataDir(name);
         Settings.Setting listenClient = settings.get(Flag.LISTEN_CLIENT_URLS);
-        List<UnixSocketUrl> sockets = Values.read(listenClient, List.of(), Values::unixSockets);
+        List<UnixSocketUrl> sockets = Settings.parse(listenClient, List.of(), UnixSocketUrl::parseAll);
         HttpUrl defaultUrl = new HttpUrl("localhost", 2379, settings.has(Flag.CERTS_DIR));
-        List<HttpUrl> listen = Values.read(listenClient, List.of(defaultUrl), ConfigLoader::tcpUrls);
+        List<HttpUrl> listen = Settings.parse(listenClient, List.of(defaultUrl), ConfigLoader::tcpUrls);
         List<HttpUrl> advertise = advertiseClientUrls(listen);
         List<HttpUrl> http = additionalListenUrls(Flag.LISTEN_CLIENT_HTTP_URLS, listen);
         List<HttpUrl> metrics = additionalListenUrls(
@@ -316,16 +317,19 @@ public final class ConfigLoader {
 
     /** The URLs in the list that are not unix sockets. */
     private static List<HttpUrl> tcpUrls(String text) throws ConfigException {
-        List<String> urls =
-                Values.list(text).stream().filter(url -> !Values.isUnix(url)).toList();
-        return urls.isEmpty() && !Values.unixSockets(text).isEmpty() ? List.of() : Values.urls(String.join(",", urls));
+        List<String> urls = Values.list(text).stream()
+                .filter(url -> !UnixSocketUrl.isUnix(url))
+                .toList();
+        return urls.isEmpty() && !UnixSocketUrl.parseAll(text).isEmpty()
+                ? List.of()
+                : Values.urls(String.join(",", urls));
     }
 
     private List<HttpUrl> advertiseClientUrls(List<HttpUrl> listen) throws ConfigException {
         Settings.Setting given = settings.get(Flag.ADVERTISE_CLIENT_URLS);
         if (given != null) {
-            List<HttpUrl> urls = Values.read(given, listen, ConfigLoader::tcpUrls);
-            if (!Values.read(given, List.of(), Values::unixSockets).isEmpty()) {
+            List<HttpUrl> urls = Settings.parse(given, listen, ConfigLoader::tcpUrls);
+            if (!Settings.parse(given, List.of(), UnixSocketUrl::parseAll).isEmpty()) {
                 warnings.add(given.origin() + ": unix sockets are not advertised: other hosts cannot reach them");
             }
             for (HttpUrl url : urls) {
@@ -350,7 +354,7 @@ public final class ConfigLoader {
     /** Ignores a flag with a port that is used twice: Vert.x would distribute its connections over both servers. */
     private List<HttpUrl> additionalListenUrls(Flag flag, List<HttpUrl> taken) throws ConfigException {
         Settings.Setting given = settings.get(flag);
-        List<HttpUrl> urls = Values.read(given, List.of(), Values::urls);
+        List<HttpUrl> urls = Settings.parse(given, List.of(), Values::urls);
         for (HttpUrl url : urls) {
             if (given != null && url.port() != 0 && taken.stream().anyMatch(url::isSameAddress)) {
                 warnings.add(given.origin() + " is ignored: " + url
@@ -449,11 +453,11 @@ public final class ConfigLoader {
         Settings.Setting retention = settings.get(Flag.AUTO_COMPACTION_RETENTION);
         if (mode.equals("revision") || mode.equals("1")) {
             // As in etcd, the default keeps all revisions.
-            long revisions = Values.read(retention, 0L, text -> Values.number(text, 0, Long.MAX_VALUE));
+            long revisions = Settings.parse(retention, 0L, text -> Values.number(text, 0, Long.MAX_VALUE));
             return new AutoCompaction(
                     revisions == 0 ? AutoCompaction.Mode.OFF : AutoCompaction.Mode.REVISION, Duration.ZERO, revisions);
         }
-        Duration kept = Values.read(retention, Duration.ofHours(1), text -> {
+        Duration kept = Settings.parse(retention, Duration.ofHours(1), text -> {
             boolean hours = !text.isBlank() && text.strip().chars().allMatch(Character::isDigit);
             return hours ? Duration.ofHours(Values.number(text, 0, 876_000)) : Values.duration(text);
         });

@@ -1,6 +1,8 @@
 package dev.rollcall.agent.config.flags;
 
 import dev.rollcall.agent.base.GoDuration;
+import dev.rollcall.agent.base.Values;
+import dev.rollcall.agent.config.UnixSocketUrl;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -92,7 +94,7 @@ final class DeprecatedFlags {
                         ? "it has no effect without --auto-tls or --peer-auto-tls; remove it"
                         : null;
             case LISTEN_CLIENT_HTTP_URLS, LISTEN_METRICS_URLS ->
-                Values.list(value).stream().anyMatch(Values::isUnix)
+                Values.list(value).stream().anyMatch(UnixSocketUrl::isUnix)
                         ? "only --listen-client-urls takes unix sockets; use http://host:port"
                         : null;
             default -> null;

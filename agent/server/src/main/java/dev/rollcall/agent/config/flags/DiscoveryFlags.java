@@ -1,6 +1,7 @@
 package dev.rollcall.agent.config.flags;
 
 import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.Values;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.agent.tls.TlsSettings;

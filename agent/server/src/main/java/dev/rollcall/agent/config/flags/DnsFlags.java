@@ -1,6 +1,7 @@
 package dev.rollcall.agent.config.flags;
 
 import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.Values;
 import dev.rollcall.agent.dns.DnsConfig;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.registry.dns.DnsBalance;
@@ -47,7 +48,7 @@ final class DnsFlags {
     private static List<HostPort> servers(
             Settings.@Nullable Setting setting, List<HostPort> listen, List<String> warnings) throws ConfigException {
         List<HostPort> servers = new ArrayList<>();
-        for (HostPort server : Values.read(setting, List.<HostPort>of(), DnsFlags::recursors)) {
+        for (HostPort server : Settings.parse(setting, List.<HostPort>of(), DnsFlags::recursors)) {
             if (setting != null && listen.stream().anyMatch(own -> receives(own, server))) {
                 warnings.add(setting.origin() + ": " + server
                         + " is ignored, because it is the --dns-listen address of this agent: use another name server");

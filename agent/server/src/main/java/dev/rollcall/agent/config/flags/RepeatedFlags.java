@@ -2,6 +2,7 @@ package dev.rollcall.agent.config.flags;
 
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.HttpUrl;
+import dev.rollcall.agent.base.Values;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

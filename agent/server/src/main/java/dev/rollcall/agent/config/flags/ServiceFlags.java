@@ -1,7 +1,9 @@
 package dev.rollcall.agent.config.flags;
 
 import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.Values;
 import dev.rollcall.agent.config.consul.ConfigDirs;
+import dev.rollcall.agent.definition.CheckConfig;
 import dev.rollcall.registry.local.NodeSettings;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
@@ -113,9 +115,9 @@ final class ServiceFlags {
             throw name.wrong("a service needs its port: add --service-port (or ROLLCALL_APP_PORT)");
         }
         try {
-            ServiceDefinition.Builder service = ServiceDefinition.named(name.value())
-                    .port(Values.read(port, 0, text -> (int) Values.number(text, 1, 65_535)))
-                    .id(text(Flag.SERVICE_ID, null))
+            ServiceDefinition.Builder service = ServiceDefinition.registeredAs(name.value())
+                    .port(Settings.parse(port, 0, text -> (int) Values.number(text, 1, 65_535)))
+                    .registeredId(text(Flag.SERVICE_ID, null))
                     .address(text(Flag.SERVICE_ADDRESS, defaultAddress))
                     .zone(settings.value(Flag.SERVICE_ZONE, zone, text -> text))
                     .weight(settings.value(Flag.SERVICE_WEIGHT, ServiceDefinition.DEFAULT_WEIGHT, text ->
@@ -195,7 +197,7 @@ final class ServiceFlags {
     /** Applies the TLS flags to the checks that use TLS. If there is none, they are an error. */
     private List<CheckAction> withTls(List<CheckAction> actions) throws ConfigException {
         Settings.Setting caFile = settings.get(Flag.CHECK_CA_FILE);
-        String authorities = caFile == null ? null : Values.read(caFile, "", Values::caFile);
+        String authorities = caFile == null ? null : Settings.parse(caFile, "", CheckConfig::caFile);
         CheckTls tls = new CheckTls(authorities, settings.bool(Flag.CHECK_TLS_VERIFY, true));
         if (tls.equals(CheckTls.DEFAULT)) {
             return actions;
@@ -217,7 +219,7 @@ final class ServiceFlags {
         }
         Map<String, List<String>> headers = given == null ? Map.of() : headers(given);
         StatusCodes passing =
-                status == null ? StatusCodes.SUCCESS : Values.read(status, StatusCodes.SUCCESS, StatusCodes::parse);
+                status == null ? StatusCodes.SUCCESS : Settings.parse(status, StatusCodes.SUCCESS, StatusCodes::parse);
         return actions.stream()
                 .map(action -> action instanceof CheckAction.Http http
                         ? new CheckAction.Http(

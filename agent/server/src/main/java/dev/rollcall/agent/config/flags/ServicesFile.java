@@ -1,16 +1,18 @@
 package dev.rollcall.agent.config.flags;
 
 import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.config.ServiceFiles;
-import dev.rollcall.agent.config.ServiceSource;
 import dev.rollcall.agent.config.consul.ConfigDirs;
+import dev.rollcall.agent.definition.ServiceConfig;
+import dev.rollcall.agent.definition.ServiceFiles;
+import dev.rollcall.agent.definition.ServiceSource;
+import dev.rollcall.agent.definition.ServiceSource.Configured;
+import dev.rollcall.agent.definition.YamlNode;
+import dev.rollcall.agent.registration.Registrar;
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.registry.local.NodeSettings;
-import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,13 +20,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses a YAML file of {@code --services-file}: {@code services: [{name, port, id, address, zone, weight, tags, meta,
- * ttl, checks: [..]}]}, see {@link CheckConfig}. Errors name line and column, and unknown keys are errors.
+ * Parses a YAML file of {@code --services-file}: a list {@code services} with entries for {@link ServiceConfig}.
+ * Errors name line and column, and unknown keys are errors.
  */
 final class ServicesFile {
-    private static final List<String> SERVICE_KEYS =
-            List.of("name", "id", "address", "port", "zone", "weight", "tags", "meta", "ttl", "checks");
-
     private final Source source;
     private final Path file;
     private final Consumer<String> warnings;
@@ -58,11 +57,16 @@ final class ServicesFile {
         private Configured withConfigDirs(ServiceFiles reader, List<ServiceDefinition> services, List<String> warnings)
                 throws ConfigException {
             Configured own = new Configured(services, node);
-            return configDirs == null ? own : configDirs.read(reader, own, warnings);
+            Configured all = configDirs == null ? own : configDirs.read(reader, own, warnings);
+            return new Configured(
+                    all.services().stream()
+                            .map(one -> one.equals(ofFlags) ? one : Registrar.withDefaults(one, defaultZone))
+                            .toList(),
+                    all.node());
         }
 
         private List<ServiceDefinition> loadServices(List<String> warnings) throws ConfigException {
-            return Values.read(files, parse(Map.of(), warnings), name -> {
+            return Settings.parse(files, parse(Map.of(), warnings), name -> {
                 if (name.isBlank()) {
                     throw new ConfigException("is empty: name a file or a directory");
                 }
@@ -132,14 +136,21 @@ final class ServicesFile {
             boolean known = entry.key().equals("services");
             if (List.of("service", "check", "checks").contains(entry.key()) && !entry.isTemplate()) {
                 throw new ConfigException(
-                        unknown(entry, List.of("services")).line() + "; for files of Consul, use --config-dir");
+                        entry.unknown(List.of("services")).line() + "; for files of Consul, use --config-dir");
             }
             if (!known && !entry.isTemplate()) {
-                throw unknown(entry, List.of("services"));
+                throw entry.unknown(List.of("services"));
             }
             if (known && !entry.isEmpty()) {
                 for (YamlNode item : entry.value().asList("services")) {
-                    add(service(known(item.asMapping("a service"), SERVICE_KEYS)), item.place());
+                    ServiceDefinition service = ServiceConfig.ofFile(item, warnings);
+                    add(
+                            service.address() == null
+                                    ? service.toBuilder()
+                                            .address(source.defaultAddress())
+                                            .build()
+                                    : service,
+                            item.place());
                 }
             }
         }
@@ -157,88 +168,5 @@ final class ServicesFile {
     private static String instance(ServiceDefinition service) {
         String host = service.address() == null ? "this host" : service.address();
         return service.id() == null ? host + ":" + service.port() : service.id();
-    }
-
-    private ServiceDefinition service(YamlNode.Mapping mapping) throws ConfigException {
-        YamlNode.Entry name = required(mapping, "name");
-        YamlNode.Entry port = required(mapping, "port");
-        try {
-            ServiceDefinition.Builder service = ServiceDefinition.named(name.text())
-                    .address(source.defaultAddress())
-                    .zone(source.defaultZone());
-            service.port(port.read(text -> (int) Values.number(text, 1, 65_535)));
-            for (YamlNode.Entry entry : mapping.entries().values()) {
-                apply(service, entry);
-            }
-            return service.build();
-        } catch (InvalidServiceException e) {
-            throw new ConfigException(mapping.place() + ": " + e.getMessage());
-        }
-    }
-
-    private void apply(ServiceDefinition.Builder service, YamlNode.Entry entry) throws ConfigException {
-        switch (entry.key()) {
-            case "name", "port" -> {
-                // Already read: the builder needs them.
-            }
-            case "id" -> service.id(entry.text());
-            case "address" -> service.address(entry.text());
-            case "zone" -> service.zone(entry.text());
-            case "weight" -> service.weight(entry.read(text -> (int) Values.number(text, 1, 65_535)));
-            case "ttl" -> service.ttl(Duration.ofSeconds(entry.read(text -> (long) Values.seconds(text))));
-            case "tags" -> {
-                for (YamlNode tag : entry.value().asList("tags")) {
-                    service.tag(tag.asText("a tag"));
-                }
-            }
-            case "meta" -> {
-                for (YamlNode.Entry meta :
-                        entry.value().asMapping("meta").entries().values()) {
-                    service.meta(meta.key(), meta.value().asTextOrEmpty(meta.key()));
-                }
-            }
-            case "checks" -> {
-                List<YamlNode> checks = entry.value().asList("checks");
-                if (checks.isEmpty()) {
-                    service.withoutPortCheck();
-                    warnings.accept(entry.place() + ": 'checks: []' means that the instance is always passing: to check"
-                            + " its TCP port, remove the key 'checks'");
-                }
-                for (YamlNode check : checks) {
-                    service.check(CheckConfig.parse(check.asMapping("a check"), warnings));
-                }
-            }
-            default -> throw unknown(entry, SERVICE_KEYS);
-        }
-    }
-
-    private static YamlNode.Entry required(YamlNode.Mapping mapping, String key) throws ConfigException {
-        YamlNode.Entry entry = mapping.entries().get(key);
-        if (entry == null) {
-            throw new ConfigException(mapping.place() + ": this service has no '" + key + "'");
-        }
-        return entry;
-    }
-
-    /**
-     * Refuses unknown keys, and returns the entries that have a value: a key without one means the default. Runs before the check
-     * for missing keys, because a misspelt key causes both errors and this one is the cause.
-     */
-    static YamlNode.Mapping known(YamlNode.Mapping mapping, List<String> known) throws ConfigException {
-        Map<String, YamlNode.Entry> set = new LinkedHashMap<>();
-        for (YamlNode.Entry entry : mapping.entries().values()) {
-            if (!known.contains(entry.key())) {
-                throw unknown(entry, known);
-            }
-            if (!entry.isEmpty()) {
-                set.put(entry.key(), entry);
-            }
-        }
-        return new YamlNode.Mapping(set, mapping.place());
-    }
-
-    private static ConfigException unknown(YamlNode.Entry entry, List<String> known) {
-        return new ConfigException(
-                entry.place() + ": unknown key '" + entry.key() + "', known are " + String.join(", ", known));
     }
 }

@@ -2,8 +2,11 @@ package dev.rollcall.agent.config.flags;
 
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.Spelling;
+import dev.rollcall.agent.base.Values;
 import dev.rollcall.agent.base.WatchedFile;
+import dev.rollcall.agent.definition.CheckConfig;
 import dev.rollcall.net.text.TextFile;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -113,7 +116,7 @@ final class Settings {
             throw file.wrong("takes a file in the format of etcd: for files of Consul, use --config-dir");
         }
         Settings settings = new Settings();
-        ConfigFile.read(Path.of(file.value()), Values.fileOfStart(file, settings.files), settings);
+        ConfigFile.read(Path.of(file.value()), fileOfStart(file, settings.files), settings);
         if (settings.given.isEmpty() && settings.ignoredFlags.isEmpty() && settings.warnings.isEmpty()) {
             settings.warnings.add(file.origin() + ": " + file.value() + " has no settings, so all have their defaults");
         }
@@ -146,7 +149,7 @@ final class Settings {
 
     /** The parsed value of a flag, or the default if the flag is not set. */
     <T> T value(Flag flag, T defaultValue, Values.Reader<T> reader) throws ConfigException {
-        return Values.read(get(flag), defaultValue, reader);
+        return parse(get(flag), defaultValue, reader);
     }
 
     boolean bool(Flag flag, boolean defaultValue) throws ConfigException {
@@ -363,5 +366,40 @@ final class Settings {
         String nearest = Spelling.nearest(
                 name, Arrays.stream(Flag.values()).map(Flag::flag).toList());
         return nearest == null ? "see rollcall agent --help" : "did you mean " + dashes + nearest + "?";
+    }
+
+    /** Reads a text file that takes effect only at the start, and adds it to the files whose changes are logged. */
+    private static String fileOfStart(Setting name, List<WatchedFile<?>> files) throws ConfigException {
+        WatchedFile<String> file = new WatchedFile<>(name.origin(), Path.of(name.value()), new WatchedFile.Parser<>() {
+            private boolean started;
+
+            @Override
+            public String parse(Path path, byte[] content) throws IOException {
+                if (started) {
+                    throw new IOException(path + " has changed: restart the agent to apply it");
+                }
+                started = true;
+                return TextFile.decode(path, content);
+            }
+        });
+        try {
+            file.load();
+        } catch (IOException e) {
+            throw new ConfigException(String.valueOf(e.getMessage()));
+        }
+        files.add(file);
+        return file.value();
+    }
+
+    /** Parses a setting, or returns the default if it is not set. Errors name the flag or variable. */
+    static <T> T parse(@Nullable Setting setting, T defaultValue, Values.Reader<T> reader) throws ConfigException {
+        if (setting == null) {
+            return defaultValue;
+        }
+        try {
+            return reader.read(setting.value());
+        } catch (ConfigException e) {
+            throw setting.wrong(e.line());
+        }
     }
 }

@@ -9,9 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.ServiceSource;
 import dev.rollcall.agent.config.flags.ConfigLoader;
 import dev.rollcall.agent.config.flags.Flag;
+import dev.rollcall.agent.definition.ServiceSource;
 import dev.rollcall.agent.http.consul.ServiceBody;
 import dev.rollcall.agent.http.consul.common.JsonBody;
 import dev.rollcall.registry.model.CheckAction;

@@ -153,7 +153,8 @@ class ServiceConfigTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"--service Orders --service-port 80", "--service orders --service-port 80 --check ftp://a"})
+    @ValueSource(
+            strings = {"--service or/ders --service-port 80", "--service orders --service-port 80 --check ftp://a"})
     void invalidServiceErrorsNameTheFlag(String line) {
         assertTrue(refused(line, Map.of()).startsWith("--"));
     }
@@ -207,7 +208,7 @@ class ServiceConfigTest {
                 "services: [{name: a, port: x}]|line 1, column 28: port: 'x' is not a whole number from 1 to 65535",
                 "services: [{name: a, port: 1, checks: [{}]}]|line 1, column 40: a check needs exactly one of http, tcp, grpc, command, ttl",
                 "services: [{name: a, port: 1, checks: [{http: h, tcp: t}]}]|line 1, column 40: a check needs exactly one of http, tcp, grpc, command, ttl",
-                "services: [{name: a, port: 1, checks: [{tcp: 'a:1', every: 2s}]}]|line 1, column 53: unknown key 'every', known are http, tcp, grpc, command, ttl, id, name, notes, deregister-after, interval, timeout, rise, fall, tls, ca-file, tls-verify, method, headers, body, status, follow-redirects",
+                "services: [{name: a, port: 1, checks: [{tcp: 'a:1', every: 2s}]}]|line 1, column 53: unknown key 'every', known are http, tcp, grpc, command, ttl, id, name, notes, deregister-after, initial-status, interval, timeout, rise, fall, tls, heartbeat, ca-file, tls-verify, method, headers, body, status, follow-redirects",
                 "services: [{name: a, port: 1, checks: [{tcp: 'a:1', interval: 2}]}]|line 1, column 63: interval: '2' is not a time with a unit such as 500ms, 10s or 5m",
                 "services: [{name: a, port: 1, ttl: 1s}]|line 1, column 12: ttl of 1s is out of range: use whole seconds from 2s to 24h",
                 "services: [{name: a, port: 1, zone: []}]|line 1, column 37: zone needs a value",

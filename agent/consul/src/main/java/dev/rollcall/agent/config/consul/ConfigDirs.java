@@ -1,8 +1,8 @@
 package dev.rollcall.agent.config.consul;
 
 import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.config.ServiceFiles;
-import dev.rollcall.agent.config.ServiceSource.Configured;
+import dev.rollcall.agent.definition.ServiceFiles;
+import dev.rollcall.agent.definition.ServiceSource.Configured;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;

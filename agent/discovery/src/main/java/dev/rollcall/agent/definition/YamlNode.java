@@ -1,7 +1,14 @@
-package dev.rollcall.agent.config.flags;
+package dev.rollcall.agent.definition;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonLocation;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
 import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.Values;
+import java.io.IOException;
 import java.io.StringReader;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,7 +30,7 @@ import org.yaml.snakeyaml.nodes.Tag;
 import org.yaml.snakeyaml.reader.ReaderException;
 
 /** A YAML value with its position, so that error messages can name line and column. */
-sealed interface YamlNode {
+public sealed interface YamlNode {
     /** The position, e.g. {@code line 3, column 5}. */
     String place();
 
@@ -64,8 +71,25 @@ sealed interface YamlNode {
 
     /** A mapping, in the order written. */
     record Mapping(Map<String, Entry> entries, String place) implements YamlNode {
+        /**
+         * Refuses unknown keys, and returns the entries that have a value: a key without one means the default. Runs before the check
+         * for missing keys, because a misspelt key causes both errors and this one is the cause.
+         */
+        Mapping known(List<String> known) throws ConfigException {
+            Map<String, Entry> set = new LinkedHashMap<>();
+            for (Entry entry : entries.values()) {
+                if (!known.contains(entry.key())) {
+                    throw entry.unknown(known);
+                }
+                if (!entry.isEmpty()) {
+                    set.put(entry.key(), entry);
+                }
+            }
+            return new Mapping(set, place);
+        }
+
         /** The parsed value of a key, or the default if the key is missing. */
-        <T> T value(String key, T defaultValue, Values.Reader<T> reader) throws ConfigException {
+        public <T> T value(String key, T defaultValue, Values.Reader<T> reader) throws ConfigException {
             Entry entry = entries.get(key);
             return entry == null ? defaultValue : entry.read(reader);
         }
@@ -77,17 +101,21 @@ sealed interface YamlNode {
      * @param isTemplate whether the entry may exist only for aliases: its value has an anchor, or its key begins with {@code x-}
      */
     record Entry(String key, String place, YamlNode value, boolean isTemplate) {
+        public ConfigException unknown(List<String> known) {
+            return new ConfigException(place + ": unknown key '" + key + "', known are " + String.join(", ", known));
+        }
+
         /** Whether the key has no value. */
-        boolean isEmpty() {
+        public boolean isEmpty() {
             return value instanceof Scalar scalar && scalar.text().isBlank();
         }
 
-        String text() throws ConfigException {
+        public String text() throws ConfigException {
             return value.asText(key);
         }
 
         /** The items of a list, or the one value. */
-        List<String> texts() throws ConfigException {
+        public List<String> texts() throws ConfigException {
             List<String> texts = new ArrayList<>();
             for (YamlNode item : value instanceof Sequence list ? list.items() : List.of(value)) {
                 texts.add(item.asTextOrEmpty(key));
@@ -95,7 +123,7 @@ sealed interface YamlNode {
             return texts;
         }
 
-        <T> T read(Values.Reader<T> reader) throws ConfigException {
+        public <T> T read(Values.Reader<T> reader) throws ConfigException {
             String text = text();
             try {
                 return reader.read(text);
@@ -112,31 +140,88 @@ sealed interface YamlNode {
      * @throws ConfigException if the text is not valid; the message begins with the position
      */
     static @Nullable YamlNode parse(String text) throws ConfigException {
-        try {
-            return new Reader().document(text);
-        } catch (ConfigException e) {
-            if (!text.stripLeading().startsWith("{")) {
-                throw e;
-            }
-            return new Reader().document(Reader.fromJson(text));
-        }
+        return new Reader(false).parse(text);
     }
 
-    /** Converts the nodes of SnakeYAML. */
+    /** Parses the body of a request, within limits that an event loop can afford. */
+    static Mapping parseBody(String text) throws ConfigException {
+        YamlNode root = new Reader(true).parse(text);
+        if (root == null) {
+            throw new ConfigException("the body is empty: send at least {\"port\":8080}");
+        }
+        return root.asMapping("the body");
+    }
+
+    /** Converts the nodes of SnakeYAML and the tokens of Jackson. */
     final class Reader {
         /** Bounds the recursion, also of an alias that refers to itself. */
         private static final int MAX_DEPTH = 16;
         /** Bounds the memory, which nested aliases would multiply. */
         private static final int MAX_VALUES = 200_000;
 
+        private static final int MAX_BODY_VALUES = 8_000;
+
+        /** SnakeYAML takes up to 200 times the size of a text. */
+        private static final int MAX_BODY_YAML_KIB = 8;
+
+        private static final JsonFactory JSON = new JsonFactory();
         private static final Pattern ESCAPE_OR_TAB = Pattern.compile("\\\\.|\t");
 
         /** Text that is copied from web pages has these, and they look like spaces. */
         private static final char NO_BREAK_SPACE = 0xa0;
 
+        private final boolean ofRequest;
         private int values;
 
-        private Reader() {}
+        private Reader(boolean ofRequest) {
+            this.ofRequest = ofRequest;
+        }
+
+        /** Tries JSON first, because YAML 1.1 refuses or changes some characters of its strings. */
+        private @Nullable YamlNode parse(String text) throws ConfigException {
+            try (JsonParser parser = JSON.createParser(text)) {
+                YamlNode root = parser.nextToken() == JsonToken.START_OBJECT ? json(parser, 0) : null;
+                return root != null && parser.nextToken() == null ? root : yaml(text);
+            } catch (IOException notJson) {
+                return yaml(text);
+            }
+        }
+
+        private YamlNode json(JsonParser parser, int depth) throws IOException, ConfigException {
+            String place = place(parser);
+            count(place, depth);
+            if (parser.isExpectedStartArrayToken()) {
+                List<YamlNode> items = new ArrayList<>();
+                while (parser.nextToken() != JsonToken.END_ARRAY) {
+                    items.add(json(parser, depth + 1));
+                }
+                return new Sequence(items, place);
+            }
+            if (!parser.isExpectedStartObjectToken()) {
+                return new Scalar(parser.hasToken(JsonToken.VALUE_NULL) ? "" : whole(parser.getText(), place), place);
+            }
+            Map<String, Entry> entries = new LinkedHashMap<>();
+            for (String key = parser.nextFieldName(); key != null; key = parser.nextFieldName()) {
+                String at = place(parser);
+                parser.nextToken();
+                add(entries, new Entry(key, at, json(parser, depth + 1), key.startsWith("x-")));
+            }
+            return new Mapping(entries, place);
+        }
+
+        private @Nullable YamlNode yaml(String text) throws ConfigException {
+            if (ofRequest && text.length() > MAX_BODY_YAML_KIB << 10) {
+                throw new ConfigException("a body above " + MAX_BODY_YAML_KIB + " KiB has to be a valid JSON object");
+            }
+            try {
+                return new Reader(ofRequest).document(text);
+            } catch (ConfigException e) {
+                if (!text.stripLeading().startsWith("{")) {
+                    throw e;
+                }
+                return new Reader(ofRequest).document(fromJson(text));
+            }
+        }
 
         /** Replaces what JSON allows and YAML 1.1 does not: tabs between values, and escaped slashes. */
         private static String fromJson(String json) {
@@ -179,12 +264,35 @@ sealed interface YamlNode {
             return root;
         }
 
-        private YamlNode read(Node node, int depth) throws ConfigException {
+        private void count(String place, int depth) throws ConfigException {
             if (depth > MAX_DEPTH) {
-                throw wrong(node, "nested too deeply");
+                throw new ConfigException(place + ": nested too deeply");
             }
-            if (++values > MAX_VALUES) {
-                throw wrong(node, "too many values: at most " + MAX_VALUES + ", with those that aliases repeat");
+            int max = ofRequest ? MAX_BODY_VALUES : MAX_VALUES;
+            if (++values > max) {
+                throw new ConfigException(
+                        place + ": too many values: at most " + max + ", with those that aliases repeat");
+            }
+        }
+
+        private String whole(String text, String place) throws ConfigException {
+            if (ofRequest && !StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
+                throw new ConfigException(place + ": a text contains half of a surrogate pair");
+            }
+            return text;
+        }
+
+        private void add(Map<String, Entry> entries, Entry entry) throws ConfigException {
+            if (entries.put(whole(entry.key(), entry.place()), entry) != null) {
+                throw new ConfigException(entry.place() + ": '" + entry.key() + "' is given twice");
+            }
+        }
+
+        private YamlNode read(Node node, int depth) throws ConfigException {
+            String place = place(node.getStartMark());
+            count(place, depth);
+            if (ofRequest && node.getAnchor() != null) {
+                throw wrong(node, "anchors and aliases are only for files: repeat the value");
             }
             if (node instanceof MappingNode mapping) {
                 return mapping(mapping, depth);
@@ -194,10 +302,10 @@ sealed interface YamlNode {
                 for (Node item : sequence.getValue()) {
                     items.add(read(item, depth + 1));
                 }
-                return new Sequence(List.copyOf(items), place(node.getStartMark()));
+                return new Sequence(List.copyOf(items), place);
             }
             return new Scalar(
-                    node.getTag().equals(Tag.NULL) ? "" : ((ScalarNode) node).getValue(), place(node.getStartMark()));
+                    node.getTag().equals(Tag.NULL) ? "" : whole(((ScalarNode) node).getValue(), place), place);
         }
 
         private Mapping mapping(MappingNode node, int depth) throws ConfigException {
@@ -212,8 +320,8 @@ sealed interface YamlNode {
                 boolean template = tuple.getValueNode().getAnchor() != null || name.startsWith("x-");
                 if (key.getTag().equals(Tag.MERGE)) {
                     merged.addAll(value instanceof Sequence several ? several.items() : List.of(value));
-                } else if (entries.put(name, new Entry(name, place(key.getStartMark()), value, template)) != null) {
-                    throw wrong(key, "'" + name + "' is given twice");
+                } else {
+                    add(entries, new Entry(name, place(key.getStartMark()), value, template));
                 }
             }
             for (YamlNode defaults : merged) {
@@ -231,6 +339,11 @@ sealed interface YamlNode {
 
         private static ConfigException wrong(Node node, String what) {
             return new ConfigException(place(node.getStartMark()) + ": " + what);
+        }
+
+        private static String place(JsonParser parser) {
+            JsonLocation at = parser.currentTokenLocation();
+            return "line " + at.getLineNr() + ", column " + at.getColumnNr();
         }
 
         private static String place(Mark mark) {

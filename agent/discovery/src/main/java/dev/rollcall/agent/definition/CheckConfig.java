@@ -1,12 +1,18 @@
-package dev.rollcall.agent.config.flags;
+package dev.rollcall.agent.definition;
 
 import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.config.ShellWords;
+import dev.rollcall.agent.base.Values;
+import dev.rollcall.net.text.TextFile;
+import dev.rollcall.registry.check.CaCertificates;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTls;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.StatusCodes;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.cert.CertificateException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -19,24 +25,25 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Parses the health checks of {@code --check} and of the services file. */
-final class CheckConfig {
+public final class CheckConfig {
+    private static final int MAX_CA_FILE_MIB = 16;
     private static final String EXEC = "exec:";
     private static final String TTL = "ttl:";
     private static final Pattern URL_WITH_PATH = Pattern.compile("(?i)https?://[^/?#]+[/?#].*");
 
     private static final List<String> TYPES = List.of("http", "tcp", "grpc", "command", "ttl");
-    private static final List<String> COMMON = List.of("id", "name", "notes", "deregister-after");
+    private static final List<String> COMMON = List.of("id", "name", "notes", "deregister-after", "initial-status");
     private static final List<String> PROBE = List.of("interval", "timeout", "rise", "fall");
     private static final List<String> TLS = List.of("ca-file", "tls-verify");
     private static final List<String> HTTP = List.of("method", "headers", "body", "status", "follow-redirects");
-    private static final List<String> KNOWN = Stream.of(TYPES, COMMON, PROBE, List.of("tls"), TLS, HTTP)
+    private static final List<String> KNOWN = Stream.of(TYPES, COMMON, PROBE, List.of("tls", "heartbeat"), TLS, HTTP)
             .flatMap(List::stream)
             .toList();
 
     private CheckConfig() {}
 
     /** Parses a URL, {@code exec:PROGRAM ARGS} or {@code ttl:TIME}. */
-    static CheckAction parse(String text, Consumer<String> warnings) throws ConfigException {
+    public static CheckAction parse(String text, Consumer<String> warnings) throws ConfigException {
         if (text.startsWith(EXEC)) {
             return command(text.substring(EXEC.length()), warnings);
         }
@@ -52,7 +59,7 @@ final class CheckConfig {
      *
      * @param warnings receives a warning if a comma can be meant either way
      */
-    static List<String> split(String variable, String text, List<String> warnings) {
+    public static List<String> split(String variable, String text, List<String> warnings) {
         List<String> checks = new ArrayList<>();
         StringBuilder commas = new StringBuilder();
         for (String part : text.split(",", -1)) {
@@ -113,8 +120,12 @@ final class CheckConfig {
     }
 
     /** Parses an entry of {@code checks} in the services file. */
-    static CheckDefinition parse(YamlNode.Mapping given, Consumer<String> warnings) throws ConfigException {
-        YamlNode.Mapping mapping = ServicesFile.known(given, KNOWN);
+    static CheckDefinition parse(YamlNode.Mapping given, boolean mayReadFiles, Consumer<String> warnings)
+            throws ConfigException {
+        YamlNode.Mapping mapping = given.known(KNOWN);
+        if (!mayReadFiles && mapping.entries().containsKey("ca-file")) {
+            throw new ConfigException(mapping.place() + ": a request cannot name a 'ca-file': use a services file");
+        }
         List<String> types =
                 TYPES.stream().filter(mapping.entries()::containsKey).toList();
         if (types.size() != 1) {
@@ -125,6 +136,10 @@ final class CheckConfig {
         try {
             CheckDefinition.Builder check = CheckDefinition.of(
                     action(mapping, type, warning -> warnings.accept(mapping.place() + ": " + warning)));
+            if (mapping.value("heartbeat", false, Values::bool)) {
+                // Any limit starts the timer, whose time is the TTL of the heartbeat.
+                check.deregisterAfter(CheckDefinition.MIN_DEREGISTER_AFTER);
+            }
             for (YamlNode.Entry entry : mapping.entries().values()) {
                 apply(check, entry);
             }
@@ -140,6 +155,7 @@ final class CheckConfig {
             boolean unsuitable = (HTTP.contains(key) && !type.equals("http"))
                     || (key.equals("tls") && !type.equals("tcp") && !type.equals("grpc"))
                     || (TLS.contains(key) && (type.equals("command") || type.equals("ttl")))
+                    || (key.equals("heartbeat") && !type.equals("ttl"))
                     || (PROBE.contains(key) && type.equals("ttl"));
             if (unsuitable) {
                 throw new ConfigException(entry.place() + ": '" + key + "' does not apply to a " + type + " check");
@@ -156,7 +172,8 @@ final class CheckConfig {
                 entry.value() instanceof YamlNode.Sequence
                         ? new CheckAction.Command(entry.texts())
                         : command(entry.text(), warnings);
-            case "ttl" -> new CheckAction.Ttl(entry.read(Values::duration));
+            case "ttl" ->
+                new CheckAction.Ttl(entry.read(Values::duration), mapping.value("heartbeat", false, Values::bool));
             default -> connection(mapping, type, entry.text(), warnings);
         };
     }
@@ -207,7 +224,7 @@ final class CheckConfig {
         return caFile == null && verify == null
                 ? null
                 : new CheckTls(
-                        caFile == null ? null : caFile.read(Values::caFile),
+                        caFile == null ? null : caFile.read(CheckConfig::caFile),
                         verify == null || verify.read(Values::bool));
     }
 
@@ -220,10 +237,29 @@ final class CheckConfig {
             case "timeout" -> check.timeout(entry.read(Values::duration));
             case "rise" -> check.rise(entry.read(text -> (int) Values.number(text, 1, 100)));
             case "fall" -> check.fall(entry.read(text -> (int) Values.number(text, 1, 100)));
+            case "initial-status" ->
+                check.initialStatus(Status.parse(
+                        entry.read(text -> Values.word(text, "starting", "passing", "warning", "critical"))));
             case "deregister-after" -> check.deregisterAfter(entry.read(Values::duration));
             default -> {
                 // Already read: it belongs to the action.
             }
+        }
+    }
+
+    /** Requires the name of a PEM file that contains at least one certificate. */
+    public static String caFile(String name) throws ConfigException {
+        byte[] content;
+        try {
+            content = TextFile.bytes(Path.of(name), MAX_CA_FILE_MIB);
+        } catch (IOException e) {
+            throw new ConfigException(String.valueOf(e.getMessage()));
+        }
+        try {
+            CaCertificates.require(TextFile.pem(content));
+            return name;
+        } catch (IOException | CertificateException e) {
+            throw new ConfigException(name + " is not a file of CA certificates: " + e.getMessage());
         }
     }
 }

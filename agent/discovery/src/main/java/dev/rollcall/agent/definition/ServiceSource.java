@@ -1,4 +1,4 @@
-package dev.rollcall.agent.config;
+package dev.rollcall.agent.definition;
 
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.registry.local.NodeSettings;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.config;
+package dev.rollcall.agent.definition;
 
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.config.consul;
 
 import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.config.ServiceSource.Configured;
+import dev.rollcall.agent.definition.ServiceSource.Configured;
 import dev.rollcall.registry.local.NodeSettings;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.ServiceDefinition;
@@ -92,10 +92,10 @@ final class Definitions {
     /** Returns the definitions of all sources, with each check added to its service or to the node. */
     Configured combined() throws ConfigException {
         for (ServiceDefinition other : others.services()) {
-            Field block = serviceBlocks.get(other.id());
+            Field block = other.id() == null ? null : serviceBlocks.get(other.registeredId());
             if (block != null) {
-                throw block.wrong(
-                        "--service or --services-file has the id '" + other.id() + "' too: remove one of them");
+                throw block.wrong("--service or --services-file has the id '" + other.registeredId()
+                        + "' too: remove one of them");
             }
         }
         Map<String, ServiceDefinition> all = new LinkedHashMap<>();

@@ -1,0 +1,119 @@
+package dev.rollcall.agent.definition;
+
+import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.Values;
+import dev.rollcall.net.text.Labels;
+import dev.rollcall.net.text.TextFile;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.ServiceDefinition;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Parses an entry of the services file, which is also the body of a registration. Errors name line and column. */
+public final class ServiceConfig {
+    private static final List<String> SERVICE_KEYS =
+            List.of("name", "id", "address", "port", "zone", "weight", "tags", "meta", "ttl", "checks");
+
+    private final boolean mayReadFiles;
+    private final Consumer<String> warnings;
+
+    private ServiceConfig(boolean mayReadFiles, Consumer<String> warnings) {
+        this.mayReadFiles = mayReadFiles;
+        this.warnings = warnings;
+    }
+
+    public static ServiceDefinition ofFile(YamlNode entry, Consumer<String> warnings) throws ConfigException {
+        YamlNode.Mapping mapping = entry.asMapping("a service").known(SERVICE_KEYS);
+        ServiceDefinition service = new ServiceConfig(true, warnings)
+                .service(mapping, required(mapping, "name").text(), null);
+        if (!service.portCheck()) {
+            warnings.accept(required(mapping, "checks").place()
+                    + ": 'checks: []' means that the instance is always passing: to check"
+                    + " its TCP port, remove the key 'checks'");
+        }
+        return service;
+    }
+
+    /** Parses the body of a request whose path has this name and id. Throws an {@link InvalidServiceException}. */
+    public static ServiceDefinition ofRequest(byte[] body, String name, String id, Consumer<String> warnings) {
+        try {
+            YamlNode.Mapping mapping = YamlNode.parseBody(TextFile.decode(Path.of("the body"), body))
+                    .known(SERVICE_KEYS);
+            return new ServiceConfig(false, warnings)
+                    .service(mapping, agreed(mapping, "name", name), agreed(mapping, "id", id));
+        } catch (ConfigException | IOException e) {
+            throw new InvalidServiceException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static String agreed(YamlNode.Mapping mapping, String key, String ofPath) throws ConfigException {
+        return mapping.value(key, ofPath, text -> {
+            if (!Labels.of(text).equals(Labels.of(ofPath))) {
+                throw new ConfigException("the path has '" + ofPath + "': make them agree, or remove the key");
+            }
+            return text;
+        });
+    }
+
+    private ServiceDefinition service(YamlNode.Mapping mapping, String name, @Nullable String id)
+            throws ConfigException {
+        YamlNode.Entry port = required(mapping, "port");
+        try {
+            ServiceDefinition.Builder service =
+                    ServiceDefinition.registeredAs(name).registeredId(id);
+            service.port(port.read(text -> (int) Values.number(text, 1, 65_535)));
+            for (YamlNode.Entry entry : mapping.entries().values()) {
+                apply(service, entry);
+            }
+            return service.build();
+        } catch (InvalidServiceException e) {
+            throw new ConfigException(mapping.place() + ": " + e.getMessage());
+        }
+    }
+
+    private void apply(ServiceDefinition.Builder service, YamlNode.Entry entry) throws ConfigException {
+        switch (entry.key()) {
+            case "name", "port" -> {
+                // Already read: the builder needs them.
+            }
+            case "id" -> service.registeredId(entry.text());
+            case "address" -> service.address(entry.text());
+            case "zone" -> service.zone(entry.text());
+            case "weight" -> service.weight(entry.read(text -> (int) Values.number(text, 1, 65_535)));
+            case "ttl" -> service.ttl(Duration.ofSeconds(entry.read(text -> (long) Values.seconds(text))));
+            case "tags" -> {
+                for (YamlNode tag : entry.value().asList("tags")) {
+                    service.tag(tag.asText("a tag"));
+                }
+            }
+            case "meta" -> {
+                for (YamlNode.Entry meta :
+                        entry.value().asMapping("meta").entries().values()) {
+                    service.meta(meta.key(), meta.value().asTextOrEmpty(meta.key()));
+                }
+            }
+            case "checks" -> {
+                List<YamlNode> checks = entry.value().asList("checks");
+                if (checks.isEmpty()) {
+                    service.withoutPortCheck();
+                }
+                for (YamlNode check : checks) {
+                    service.check(CheckConfig.parse(check.asMapping("a check"), mayReadFiles, warnings));
+                }
+            }
+            default -> throw entry.unknown(SERVICE_KEYS);
+        }
+    }
+
+    private static YamlNode.Entry required(YamlNode.Mapping mapping, String key) throws ConfigException {
+        YamlNode.Entry entry = mapping.entries().get(key);
+        if (entry == null) {
+            throw new ConfigException(mapping.place() + ": this service has no '" + key + "'");
+        }
+        return entry;
+    }
+}

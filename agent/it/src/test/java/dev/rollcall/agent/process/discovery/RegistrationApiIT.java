@@ -1,0 +1,192 @@
+package dev.rollcall.agent.process.discovery;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.process.Callers;
+import dev.rollcall.agent.process.TestCluster;
+import dev.rollcall.net.text.Labels;
+import dev.rollcall.registry.fixture.Await;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Registers instances through {@code /v1/services} at a voter and at a client agent. */
+@SuppressWarnings("NullAway.Init")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class RegistrationApiIT {
+    private static final String PLAIN = " {'port':80,'checks':[]}";
+    private static final String TTL = " {'port':80,'checks':[{'ttl':'1h'}]}";
+
+    private final Callers callers = new Callers(null);
+    private final int client = TestCluster.ports(1).get(0);
+    private AgentProcess n1;
+    private AgentProcess c1;
+    private int voter;
+
+    @BeforeAll
+    void start(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(
+                directory.resolve("services.yaml"), "services: [{name: Of_File, id: F.1, port: 80, checks: []}]");
+        Path consul = Files.writeString(directory.resolve("consul.hcl"), "service { name = \"hcl\" }");
+        n1 = AgentProcess.singleVoter("n1", directory)
+                .withArguments(
+                        "--zone=eu",
+                        "--services-file=" + file,
+                        "--config-dir=" + consul,
+                        "--service=Of_Flags",
+                        "--service-id=G.1",
+                        "--service-port=80",
+                        "--check=ttl:1h");
+        voter = n1.clientPort();
+        c1 = new AgentProcess(
+                "c1",
+                directory,
+                List.of(
+                        "--name=c1",
+                        "--join=127.0.0.1:" + voter,
+                        "--hold-used-only",
+                        "--data-dir=" + directory.resolve("c1"),
+                        "--listen-client-urls=http://127.0.0.1:" + client));
+        n1.start();
+        c1.start();
+        awaitText(voter, "GET /v1/services/hcl", "passing");
+        awaitText(client, "GET /v1/services/hcl", "passing");
+    }
+
+    @AfterAll
+    void stop() {
+        c1.close();
+        n1.close();
+    }
+
+    @Test
+    void instanceKeepsItsStatusThroughChangesAndRestart() {
+        String path = "/v1/services/Order_Service/instances/A.1";
+        expect(200, "'status':'starting'", client, "PUT " + path + TTL);
+        expect(200, "", client, "PUT " + path + "/checks/service:A.1");
+        JsonObject record =
+                new JsonObject(expect(200, "'status':'passing'", client, "PUT " + path + TTL.replace("80", "81")));
+        String byLabels = "/v1/services/" + record.getString("service") + "/instances/" + record.getString("id");
+        expect(200, "'name':'Order_Service','registeredId':'A.1'", client, "PUT " + byLabels + TTL);
+
+        c1.kill();
+        c1.start();
+        awaitText(client, "GET " + path + "/checks", "passing");
+        awaitText(client, "GET /v1/services/hcl", "passing");
+
+        expect(200, "", client, "PUT " + path + "/checks/service:A.1 {'status':'warning','output':'slow'}");
+        awaitText(voter, "GET " + path + "/checks", "slow");
+        expect(404, "has no check", client, "PUT " + path + "/checks/other");
+        expect(404, "ask its agent", voter, "DELETE " + path);
+        expect(200, "", client, "DELETE /v1/services/order_service/instances/a.1");
+        expect(404, "", client, "DELETE " + path);
+    }
+
+    @Test
+    void idOfAnotherOwnerIsRefusedAndNothingRemains() {
+        expect(200, "", voter, "PUT /v1/services/taken/instances/own" + PLAIN);
+        expect(200, "", voter, "POST /v1/external {'service':'taken','id':'ext','address':'127.0.0.1','port':80}");
+        for (String id : List.of("own", "ext")) {
+            // An agent that gets no response from the store in time accepts the registration.
+            Await.until(id + " is refused", () -> {
+                String path = "/v1/services/taken/instances/" + id;
+                send(client, "DELETE " + path);
+                return send(client, "PUT " + path + TTL).statusCode() == 409;
+            });
+            expect(404, "", client, "DELETE /v1/services/taken/instances/" + id);
+            awaitText(voter, "GET /v1/services/taken", "'id':'" + id + "'");
+        }
+    }
+
+    @Test
+    void idOfSeveralAgentsNeedsItsLabel() {
+        String path = "/v1/services/twin/instances/";
+        for (int port : List.of(voter, client)) {
+            expect(200, "", port, "PUT " + path + "t?scope=agent" + PLAIN);
+        }
+        String label = Labels.ofInstance("t", "c1");
+        awaitText(voter, "GET /v1/services/twin", label);
+        awaitText(voter, "GET /v1/services/twin", Labels.ofInstance("t", "n1"));
+
+        expect(409, label, voter, "POST " + path + "t/override {'drain':true}");
+        expect(200, "draining", voter, "POST " + path + label + "/override {'drain':true}");
+        expect(200, label, client, "DELETE " + path + "t");
+    }
+
+    @Test
+    void bothApisChangeTheSameInstance() {
+        expect(200, "'zone':'eu'", voter, "PUT /v1/services/both/instances/b1" + TTL);
+        expect(200, "", voter, "PUT /v1/agent/check/pass/service:b1");
+        expect(200, "", voter, "PUT /v1/services/other/instances/b1" + PLAIN);
+        expect(200, "", voter, "PUT /v1/agent/service/register {'Name':'both','ID':'b1','Port':81}");
+        awaitText(voter, "GET /v1/services/both", "'port':81,'status':'passing','zone':'eu'");
+        expect(409, "other/b1", voter, "PUT /v1/agent/service/deregister/b1");
+        expect(200, "", voter, "DELETE /v1/services/other/instances/b1");
+        expect(200, "", voter, "PUT /v1/agent/service/deregister/b1");
+
+        expect(200, "", voter, "PUT /v1/agent/service/register {'Name':'both','ID':'b2','Check':{'TTL':'1h'}}");
+        expect(200, "", voter, "PUT /v1/services/both/instances/b2/checks/service:b2");
+        expect(200, Labels.ofInstance("b2", "n1"), voter, "PUT /v1/services/both/instances/b2" + TTL);
+        expect(200, "", voter, "DELETE /v1/services/both/instances/b2");
+        assertFalse(send(voter, "GET /v1/agent/services").body().contains("both"));
+    }
+
+    @Test
+    void configuredServicesTakeReportsButNoChanges() {
+        expect(400, "flags or services file", voter, "PUT /v1/services/Of_File/instances/F.1" + PLAIN);
+        expect(400, "flags or services file", voter, "DELETE /v1/services/Of_File/instances/F.1");
+        expect(200, "", voter, "PUT /v1/services/Of_Flags/instances/G.1/checks/service:G.1");
+        expect(200, "'zone':'eu'", voter, "GET /v1/services/hcl");
+    }
+
+    @Test
+    void instanceEndsWithItsHeartbeat() {
+        String path = "/v1/services/beat/instances/h";
+        send(voter, "PUT " + path + " {'port':80,'checks':[{'ttl':'1s','heartbeat':true,'initial-status':'passing'}]}");
+        awaitText(voter, "GET " + path + "/checks", "there is no instance");
+        Await.until("the log has the cause", () -> n1.log().contains("beat/h: deregistered, because"));
+    }
+
+    @Test
+    void requestsAreCheckedLikeOtherChanges() {
+        String put = "PUT /v1/services/form/instances/f";
+        expect(
+                200,
+                "a=%&b",
+                voter,
+                put + " {'port':80,'tags':['a=%&b'],'checks':[]}",
+                "Content-Type",
+                "application/x-www-form-urlencoded");
+        expect(403, "", voter, put + PLAIN, "Origin", "http://example.com");
+        expect(400, "scope", voter, put + "?scope=x" + PLAIN);
+        expect(400, "--enable-script-checks", voter, put + " {'port':80,'checks':[{'command':['true']}]}");
+        expect(400, "passing", voter, put + "/checks/c {'status':'draining'}");
+    }
+
+    private HttpResponse<String> send(int port, String request, String... headers) {
+        return callers.send(Callers.Who.LOCAL, port, Callers.encoded(request), headers);
+    }
+
+    private String expect(int status, String text, int port, String request, String... headers) {
+        HttpResponse<String> response = send(port, request, headers);
+        assertEquals(status, response.statusCode(), response::body);
+        assertTrue(response.body().contains(Callers.encoded(text)), response::body);
+        return response.body();
+    }
+
+    private void awaitText(int port, String request, String text) {
+        callers.awaitStatus(200, Callers.Who.LOCAL, port, "GET /v1/agent");
+        Await.until(request + " has " + text, () -> send(port, request).body().contains(Callers.encoded(text)));
+    }
+}
