@@ -18,10 +18,13 @@ import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.port.HostLookup;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.OnDemand;
+import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /** One run of an agent: the product's registration, checks, table and history, connected as in the server. */
 final class Agent {
@@ -33,6 +36,9 @@ final class Agent {
     final InstanceRequests requests;
     final ExternalServices external;
     final StoreWriter writer;
+    final Presence presence;
+    /** Whether the table may hold single services. It ends as when an agent becomes a voter. */
+    boolean onDemand;
 
     private final World world;
     private final Host host;
@@ -47,6 +53,8 @@ final class Agent {
         EventLoopExecutor loop = new EventLoopExecutor(world.vertx, process);
         KeyValue store = link.keyValue();
         table = EndpointTable.withProtection(loop, store, this::probes);
+        onDemand = !host.member && world.random.nextBoolean();
+        table.onDemand(new OnDemand(() -> onDemand, true, Set.of(), null));
         services = new LocalServices(
                 loop,
                 store,
@@ -54,17 +62,17 @@ final class Agent {
                 new AgentIdentity(host.name, process.currentTimeMillis()),
                 table,
                 new LocalServicesOptions(host.configured(), Duration.ofSeconds(1), host.savedServices(), false));
-        history = new History(loop, store, host.name, world.random.nextBoolean(), table);
+        history = new History(loop, store, host.name, host.member, table);
         requests = new InstanceRequests(loop, store, services, table);
         external = new ExternalServices(loop, store, table);
         writer = (conditions, operations) -> store.txn(conditions, operations, List.of());
-        if (world.withOperators) {
-            ExternalChecker checker = new ExternalChecker(services, external);
-            VanishedAgents agents = new VanishedAgents(loop, store, Long.MAX_VALUE);
-            history.whileRecorder(checker::start, checker::stop);
-            history.whileRecorder(elected -> agents.start(), agents::stop);
-            new Presence(services, table, new Presence.Self("", "", "", () -> "client")).start();
-        }
+        history.preferMembers(() -> host.member, () -> Future.succeededFuture(world.membersAreAgents));
+        history.electAlsoIf(external::exist);
+        ExternalChecker checker = new ExternalChecker(services, external);
+        VanishedAgents agents = new VanishedAgents(loop, store, Long.MAX_VALUE);
+        history.whileRecorder(checker::start, checker::stop);
+        history.whileRecorder(elected -> agents.start(), agents::stop);
+        presence = new Presence(services, table, new Presence.Self("", "", "", () -> "client"));
     }
 
     private EndpointTable table() {
@@ -74,10 +82,25 @@ final class Agent {
     void start() {
         table.start();
         services.start();
+        presence.start();
         history.start();
         history.restoreLosses(table);
         // Only the suspects of services that clients use are probed.
         table.subscribe(World.SERVICES.get(world.random.nextInt(World.SERVICES.size())), (view, reset) -> {});
+    }
+
+    void lookUp(String service) {
+        boolean held = table.holds(service);
+        table.find(service).onSuccess(found -> {
+            if (!held && !found.view().instances().isEmpty()) {
+                world.occurred(Feature.SERVICE_LOADED_ON_DEMAND);
+            }
+        });
+    }
+
+    @Override
+    public String toString() {
+        return host.name;
     }
 
     void kill() {
@@ -86,13 +109,17 @@ final class Agent {
         probes.forEach(Probes::close);
     }
 
+    private CheckResult connect(CheckDefinition check) {
+        return check.id().equals(ExternalApps.CHECK) ? world.external.probe(this, check) : world.connect(host, check);
+    }
+
     private Probes probes(EventLoopExecutor loop) {
         Probes simulated = new Probes(loop, HostLookup.system(world.vertx)) {
             @Override
             public Probe of(CheckDefinition check) {
                 return () -> {
                     Promise<CheckResult> result = Promise.promise();
-                    process.deliver(1, () -> result.complete(world.connect(host, check)));
+                    process.deliver(1, () -> result.complete(connect(check)));
                     return result.future();
                 };
             }

@@ -7,6 +7,7 @@ import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import java.time.Duration;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -33,11 +34,14 @@ final class App {
     final String service;
     final String id;
     final int port;
-    final boolean configured;
     /** The status of its TTL check before the first report; null if it has a TCP check instead. */
     final @Nullable Status firstReport;
 
     final Map<Reason, State> reasons = new EnumMap<>(Reason.class);
+    boolean configured;
+    /** Each reload gives a configured service another tag. */
+    int version;
+
     boolean listening = true;
     int failedProbes;
     /** Whether a call to the agent is in flight; an application makes one at a time. */
@@ -56,6 +60,14 @@ final class App {
         return InstanceRecord.instanceKey(service, id);
     }
 
+    List<String> tags() {
+        return List.of("v" + version);
+    }
+
+    boolean isRegistered() {
+        return reasons.get(Reason.UNREGISTERED) == State.NO;
+    }
+
     ServiceDefinition definition(String address) {
         // The TTL is longer than a run, so that only reports and restarts can change the status.
         CheckDefinition.Builder check = firstReport == null
@@ -65,6 +77,7 @@ final class App {
                 .id(id)
                 .address(address)
                 .port(port)
+                .tag(tags().get(0))
                 .check(check.id(CHECK))
                 .build();
     }

@@ -23,7 +23,10 @@ final class Faults {
 
     enum Kind {
         CALL,
+        RELOAD,
+        HOLD_ALL_SERVICES,
         KILL,
+        KILL_CHECKER,
         HANDOVER,
         LOSE_FILES,
         PAUSE,
@@ -64,6 +67,26 @@ final class Faults {
     }
 
     void start() {
+        injectLater();
+        repeat(world.external::change, world.any(List.of(1_000, 4_000, 20_000)));
+        repeat(world.weights::override, world.any(List.of(1_000, 4_000, 20_000)));
+        repeat(agent -> agent.lookUp(world.any(World.SERVICES)), 8_000);
+    }
+
+    /** Sends requests of operators or clients to random agents. */
+    private void repeat(Consumer<Agent> request, long maxIntervalMs) {
+        world.events.after(world.random.nextLong(maxIntervalMs), () -> {
+            if (!stopped) {
+                Agent agent = world.any(world.hosts).agent;
+                if (agent != null && !agent.process.isPaused()) {
+                    request.accept(agent);
+                }
+                repeat(request, maxIntervalMs);
+            }
+        });
+    }
+
+    private void injectLater() {
         world.events.after(world.random.nextLong(2 * meanIntervalMs), () -> {
             if (!stopped) {
                 if (backups.isEmpty() || world.random.nextInt(8) == 0) {
@@ -72,7 +95,7 @@ final class Faults {
                 Kind kind = world.any(mix);
                 injected.merge(kind, 1, Integer::sum);
                 inject(kind);
-                start();
+                injectLater();
             }
         });
     }
@@ -90,6 +113,13 @@ final class Faults {
                 Host host = world.any(world.hosts);
                 host.change(world.any(host.apps), world.any(List.of(Reason.values())), world.random.nextInt(3) == 0);
             }
+            case RELOAD -> onSomeHosts(host -> host.reload(world.any(host.apps), world.random.nextInt(3) != 0));
+            case HOLD_ALL_SERVICES -> onSomeAgents(kind, agent -> agent.onDemand = false);
+            case KILL_CHECKER ->
+                world.elected().forEach(host -> {
+                    host.kill(true);
+                    repairLater(() -> startIfPresent(host));
+                });
             case KILL, LOSE_FILES ->
                 onSomeHosts(host -> {
                     host.kill(kind == Kind.KILL);
@@ -145,6 +175,7 @@ final class Faults {
                 long before = store.keys.revision();
                 if (!store.isDown()) {
                     store.restore(world.any(backups));
+                    world.weights.storeRestored();
                     // The store was stopped. No agent reaches the new one while its watches of the old one seem open.
                     world.hosts.stream()
                             .map(host -> host.agent)
@@ -178,6 +209,7 @@ final class Faults {
     /** Another machine gets the address, before or after the leases of the previous one expire. */
     private void replace(Host host) {
         host.kill(false);
+        host.apps.forEach(app -> world.weights.mayBeLost(app.key()));
         int index = world.hosts.indexOf(host);
         Host next = world.newHost(index);
         world.hosts.set(index, next);

@@ -1,6 +1,7 @@
 package dev.rollcall.registry.sim;
 
 import dev.rollcall.registry.local.LocalServices;
+import dev.rollcall.registry.local.Reconfiguration;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceDefinition;
@@ -23,6 +24,7 @@ final class Host {
     final String name;
     final String address;
     final List<App> apps;
+    final boolean member;
 
     @Nullable
     Agent agent;
@@ -33,7 +35,8 @@ final class Host {
     /** Whether the store, or a backup of it, may have a record that this host has handed over. */
     private boolean handedOver;
 
-    Host(World world, String name, String address, List<App> apps) {
+    Host(World world, String name, String address, List<App> apps, boolean member) {
+        this.member = member;
         this.world = world;
         this.name = name;
         this.address = address;
@@ -74,6 +77,7 @@ final class Host {
                     app.reasons.put(Reason.FAILED_PROBES, State.NO);
                 }
             }
+            apps.stream().filter(app -> app.configured).forEach(app -> app.reasons.put(Reason.UNREGISTERED, State.NO));
             agent = new Agent(world, this);
             agent.link.setCut(cut);
             agent.start();
@@ -92,7 +96,7 @@ final class Host {
             stopping.services
                     .handover()
                     .announce(Duration.ofSeconds(20))
-                    .compose(until -> stopping.services.stop())
+                    .compose(until -> Future.join(stopping.presence.stop(), stopping.services.stop()))
                     .onSuccess(stopped -> world.events.after(0, () -> {
                         if (stopping.equals(agent)) {
                             kill(true);
@@ -123,6 +127,7 @@ final class Host {
             app.calling = false;
             if (!keepFiles) {
                 app.forgotten();
+                world.weights.mayBeLost(app.key());
                 app.failedProbes = 0;
             }
         }
@@ -130,7 +135,7 @@ final class Host {
 
     /** Calls the agent, to make a reason apply or end. Does nothing if the agent cannot take the call. */
     void change(App app, Reason reason, boolean applies) {
-        boolean registered = app.reasons.get(Reason.UNREGISTERED) == State.NO;
+        boolean registered = app.isRegistered();
         switch (reason) {
             case UNREGISTERED -> {
                 if (!app.configured && applies == registered) {
@@ -173,14 +178,44 @@ final class Host {
         }
     }
 
-    private Future<Void> register(LocalServices services, App app) {
+    /** Reloads the configuration, either with a new definition of an application or without it. */
+    void reload(App app, boolean configured) {
+        if (configured || app.configured) {
+            call(app, Reason.UNREGISTERED, !configured, services -> {
+                world.trace(name + " reloads " + (configured ? "with " : "without ") + app);
+                if (configured) {
+                    registering(app);
+                    app.version++;
+                } else {
+                    deregistering(app);
+                }
+                app.configured = configured;
+                return services.reconfigure(configured())
+                        .onSuccess(this::reloaded)
+                        .mapEmpty();
+            });
+        }
+    }
+
+    private void reloaded(Reconfiguration done) {
+        done.added().forEach(instance -> world.occurred(Feature.RELOAD_ADDED));
+        done.changed().forEach(instance -> world.occurred(Feature.RELOAD_CHANGED));
+        done.removed().forEach(instance -> world.occurred(Feature.RELOAD_REMOVED));
+    }
+
+    private static void registering(App app) {
         if (app.reasons.get(Reason.UNREGISTERED) == State.YES && app.firstReport != null) {
             app.reasons.put(Reason.FAILED_REPORT, State.UNKNOWN);
         }
+    }
+
+    private Future<Void> register(LocalServices services, App app) {
+        registering(app);
         return services.register(app.definition(address), false);
     }
 
-    private static Future<Void> deregister(LocalServices services, App app) {
+    private void deregistering(App app) {
+        world.weights.mayBeLost(app.key());
         // If the call is interrupted, the agent may or may not have forgotten the rest.
         app.reasons.replaceAll((reason, state) -> state == State.YES ? State.UNKNOWN : state);
         app.reasons.put(Reason.FAILED_PROBES, State.NO);
@@ -188,6 +223,10 @@ final class Host {
         if (app.firstReport != null) {
             app.reasons.put(Reason.FAILED_REPORT, State.UNKNOWN);
         }
+    }
+
+    private Future<Void> deregister(LocalServices services, App app) {
+        deregistering(app);
         return services.deregister(app.service, app.id);
     }
 
@@ -210,7 +249,6 @@ final class Host {
 
     /** The agent has probed one of its applications. */
     void probed(App app) {
-
         app.failedProbes = app.listening ? 0 : app.failedProbes + 1;
         boolean failed = app.failedProbes > CheckDefinition.DEFAULT_FALL;
         app.reasons.put(Reason.FAILED_PROBES, failed ? State.YES : State.NO);
@@ -223,7 +261,8 @@ final class Host {
         if (instance == null || put.lease() == Put.SAME_LEASE || put.value().contains("\"request\"")) {
             return;
         }
-        world.trace(name + " writes " + instance.service() + "/" + instance.id() + " as " + instance.status());
+        world.trace(name + " writes " + instance.service() + "/" + instance.id() + " as " + instance.status()
+                + " with weight " + instance.weight());
         for (App app : apps) {
             // A handover moves the record of an earlier run as it is, if there has been no probe yet.
             boolean moved = put.value().contains("\"handover\"") && app.certainlyOut() == Reason.FAILED_PROBES;

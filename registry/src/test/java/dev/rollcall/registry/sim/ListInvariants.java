@@ -19,7 +19,8 @@ final class ListInvariants {
     private final String agent;
     private Map<String, Status> statuses = Map.of();
     private @Nullable TableSnapshot checked;
-    private long content;
+    /** The digest of the whole table, or that of each service which it holds. */
+    private List<Long> contents = List.of();
 
     ListInvariants(World world, String agent) {
         this.world = world;
@@ -44,9 +45,18 @@ final class ListInvariants {
             long from = checked == null ? 0 : checked.revision();
             checked = table.snapshot();
             List<Instance> instances = instances(checked);
-            content = SimulatedStore.digest(instances.stream());
+            contents = checked.holdsAll()
+                    ? List.of(SimulatedStore.digest(instances.stream()))
+                    : World.SERVICES.stream()
+                            .filter(checked::holds)
+                            .map(service -> SimulatedStore.digest(service, instances))
+                            .toList();
             checkSuspects(instances, from, checked.revision());
         }
+        contents.forEach(content -> checkAge(table, content));
+    }
+
+    private void checkAge(EndpointTable table, long content) {
         // A list is what the store contained at some time within the age that it reports.
         long behindMs = world.store.msSince(content);
         // A later backup of the same history is a continuation, whose states the watch replays long after their time.
@@ -74,11 +84,11 @@ final class ListInvariants {
         Map<String, Status> before = statuses;
         statuses = new HashMap<>();
         instances.forEach(instance -> statuses.put(key(instance), instance.status()));
-        world.protectedLists += statuses.containsValue(Status.SUSPECT) ? 1 : 0;
         for (Instance suspect : instances) {
             if (suspect.status() != Status.SUSPECT) {
                 continue;
             }
+            world.occurred(Feature.SUSPECT);
             Status last = before.get(key(suspect));
             if ((last == Status.CRITICAL || last == Status.DRAINING) && !recovered(key(suspect), from, to)) {
                 throw world.violation(agent + " has made " + key(suspect) + " a suspect, which was " + last);

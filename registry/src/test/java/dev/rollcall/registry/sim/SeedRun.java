@@ -23,10 +23,6 @@ public final class SeedRun implements LongConsumer {
     }
 
     static Simulation.Outcome run(long seed) {
-        return run(seed, false);
-    }
-
-    static Simulation.Outcome run(long seed, boolean withOperators) {
         Logger log = (Logger) LoggerFactory.getLogger("dev.rollcall");
         Level level = log.getLevel();
         log.setLevel(Boolean.getBoolean("sim.log") ? Level.DEBUG : Level.OFF);
@@ -36,7 +32,7 @@ public final class SeedRun implements LongConsumer {
                     ? Files.createTempDirectory(MEMORY, "discovery")
                     : Files.createTempDirectory("discovery");
             try {
-                return new Simulation(seed, withOperators, vertx, directory).run();
+                return new Simulation(seed, vertx, directory).run();
             } finally {
                 delete(directory);
             }

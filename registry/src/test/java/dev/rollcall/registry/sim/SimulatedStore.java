@@ -7,11 +7,15 @@ import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import io.vertx.core.Vertx;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +24,8 @@ final class SimulatedStore {
     private static final long LEASE_SCAN_MS = 500;
 
     final InMemoryKeyValue keys;
+    /** They run after each change of the content. */
+    final List<Runnable> observers = new ArrayList<>();
 
     private final Events events;
     private final Map<Long, Long> ttlMs = new HashMap<>();
@@ -29,7 +35,7 @@ final class SimulatedStore {
 
     private Map<Pair, Instance> decoded = new HashMap<>();
     private SortedMap<String, Instance> instances = new TreeMap<>();
-    private long digest;
+    private Set<Long> digests = digests(List.of());
     private long observedRevision;
     private boolean down;
     private long restoredMs;
@@ -60,6 +66,20 @@ final class SimulatedStore {
                 .sum();
     }
 
+    /** Identifies the instances of one service among these, also if it has none. */
+    static long digest(String service, Collection<Instance> instances) {
+        return service.hashCode()
+                + digest(
+                        instances.stream().filter(instance -> instance.service().equals(service)));
+    }
+
+    private static Set<Long> digests(Collection<Instance> instances) {
+        return Stream.concat(
+                        Stream.of(digest(instances.stream())),
+                        World.SERVICES.stream().map(service -> digest(service, instances)))
+                .collect(Collectors.toSet());
+    }
+
     static @Nullable Instance decode(String key, String value) {
         try {
             return key.startsWith(InstanceRecord.INSTANCES) ? InstanceRecord.decode(key, value) : null;
@@ -76,12 +96,17 @@ final class SimulatedStore {
     /** Returns the time since the store had a content; 0 if it has it, {@link Long#MAX_VALUE} if it never had. */
     long msSince(long content) {
         Long endedMs = contentEndedMs.get(content);
-        return content == digest ? 0 : endedMs == null ? Long.MAX_VALUE : events.nowMs() - endedMs;
+        return digests.contains(content) ? 0 : endedMs == null ? Long.MAX_VALUE : events.nowMs() - endedMs;
     }
 
     /** Whether a backup that goes beyond a revision was restored within a time. */
     boolean hasRestoredBeyond(long revision, long withinMs) {
         return revision < restoredRevision && events.nowMs() - restoredMs <= withinMs;
+    }
+
+    boolean isEndpoint(String key) {
+        Instance instance = instances.get(key);
+        return instance != null && instance.isEndpoint();
     }
 
     boolean isDown() {
@@ -129,8 +154,9 @@ final class SimulatedStore {
                 instances.put(pair.key(), instance);
             }
         }
-        contentEndedMs.put(digest, events.nowMs());
-        digest = digest(instances.values().stream());
+        digests.forEach(digest -> contentEndedMs.put(digest, events.nowMs()));
+        digests = digests(instances.values());
+        observers.forEach(Runnable::run);
     }
 
     private void expireLeases() {

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.sim;
 
+import dev.rollcall.registry.agents.AgentRecord;
 import dev.rollcall.registry.history.HistoryEvent;
 import dev.rollcall.registry.history.HistoryReader;
 import dev.rollcall.registry.history.InstanceChange;
@@ -14,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 
 /** One seed: 3 to 30 agents run through faults, and then have to agree with the store and with the applications. */
@@ -21,21 +23,19 @@ final class Simulation {
     /** After the last fault, every agent lists every healthy instance within this time. */
     static final long CONVERGENCE_MS = 30_000;
 
+    private static final long LOOKUP_MS = 2_000;
     private static final long FAULTS_MS = 120_000;
     /** Frequent changes of an instance are recorded together, after up to this time. */
     private static final long HISTORY_MS = 90_000;
 
     private final World world;
     private final Faults faults;
-    private final Operators operators;
 
     /** @param trace the faults, calls and writes */
-    record Outcome(long events, Map<Faults.Kind, Integer> faults, long protectedLists, List<String> trace) {}
+    record Outcome(long events, Map<Faults.Kind, Integer> faults, Set<Feature> features, List<String> trace) {}
 
-    Simulation(long seed, boolean withOperators, Vertx vertx, Path directory) {
+    Simulation(long seed, Vertx vertx, Path directory) {
         world = new World(seed, vertx, directory);
-        world.withOperators = withOperators;
-        operators = new Operators(world);
         faults = new Faults(world);
     }
 
@@ -48,20 +48,18 @@ final class Simulation {
             world.hosts.forEach(Host::start);
             settle();
             faults.start();
-            if (world.withOperators) {
-                operators.start();
-            }
             world.events.run(FAULTS_MS);
             faults.stop();
-            operators.stop();
             settle();
-            world.events.run(CONVERGENCE_MS);
-            world.hosts.forEach(this::checkConverged);
+            world.events.run(CONVERGENCE_MS - LOOKUP_MS);
+            checkConverged();
+            for (Runnable drill : new Drills(world).choose()) {
+                drill.run();
+                checkConverged();
+            }
             world.events.run(HISTORY_MS);
             checkHistory();
-            if (world.withOperators) {
-                operators.checkConverged();
-            }
+            world.hosts.forEach(this::checkListedOnce);
         } catch (RuntimeException e) {
             throw (AssertionError) world.violation("an agent has thrown " + e).initCause(e);
         } finally {
@@ -70,7 +68,7 @@ final class Simulation {
                     .filter(Objects::nonNull)
                     .forEach(Agent::kill);
         }
-        return new Outcome(world.events.created(), faults.injected(), world.protectedLists, world.trace());
+        return new Outcome(world.events.created(), faults.injected(), world.features, world.trace());
     }
 
     /** Applications repeat the calls whose outcome they do not know, one each second. */
@@ -84,6 +82,19 @@ final class Simulation {
         }
     }
 
+    private void checkConverged() {
+        world.hosts.forEach(host -> World.SERVICES.forEach(Objects.requireNonNull(host.agent)::lookUp));
+        world.events.run(LOOKUP_MS);
+        world.hosts.forEach(this::checkConverged);
+        world.external.checkConverged();
+        world.weights.checkConverged();
+    }
+
+    private void checkListedOnce(Host host) {
+        List<String> own = world.store.keys.keys(AgentRecord.prefixOf("") + host.name + "/");
+        world.require(own.size() == 2 && own.get(1).endsWith(AgentRecord.ALIVE), host.name + " has the keys " + own);
+    }
+
     private void checkConverged(Host host) {
         Agent agent = Objects.requireNonNull(host.agent);
         Map<String, Instance> listed = new TreeMap<>();
@@ -94,7 +105,10 @@ final class Simulation {
                 Instance instance = listed.get(app.key());
                 Status status = instance == null ? null : instance.status();
                 boolean wrong = app.certainlyHealthy()
-                        ? instance == null || status != Status.PASSING || instance.port() != app.port
+                        ? instance == null
+                                || status != Status.PASSING
+                                || instance.port() != app.port
+                                || !instance.tags().equals(app.tags())
                         : app.certainlyOut() != null && status == Status.PASSING;
                 if (wrong) {
                     throw world.violation(host.name + " lists " + app + " as " + status + ": " + app.reasons);

@@ -11,8 +11,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.SplittableRandom;
 
 /** The hosts, the store and the clock of one simulation, and its trace. */
@@ -25,11 +27,11 @@ final class World {
     final SplittableRandom random;
     final SimulatedStore store;
     final List<Host> hosts = new ArrayList<>();
-    /** Number of lists with suspects that the invariants have checked. */
-    long protectedLists;
-
-    /** Whether agents are listed, and {@link Operators} change instances. */
-    boolean withOperators;
+    final ExternalApps external;
+    final Weights weights;
+    final Set<Feature> features = EnumSet.noneOf(Feature.class);
+    /** Otherwise the store is like etcd: no agent is a member, and it has no id that a restore changes. */
+    final boolean membersAreAgents;
 
     private final long seed;
     private final Path directory;
@@ -44,8 +46,10 @@ final class World {
         this.directory = directory;
         this.random = new SplittableRandom(seed);
         this.store = new SimulatedStore(vertx, events);
-        // Otherwise the store is like etcd, which has no id that a restore changes.
-        if (random.nextBoolean()) {
+        this.external = new ExternalApps(this);
+        this.weights = new Weights(this);
+        this.membersAreAgents = random.nextBoolean();
+        if (membersAreAgents) {
             store.keys.identified();
         }
     }
@@ -67,7 +71,14 @@ final class World {
             apps.add(new App(service, service + "-" + suffix, 8080 + i, random.nextBoolean(), firstReport));
         }
         String name = random.nextBoolean() ? "host-" + index : "host-n" + ++names;
-        return new Host(this, name, "10.0.0." + (index + 1), apps);
+        return new Host(this, name, "10.0.0." + (index + 1), apps, membersAreAgents && index < 3);
+    }
+
+    /** Returns the hosts whose agents take themselves to be the recorder, which also checks the external services. */
+    List<Host> elected() {
+        return hosts.stream()
+                .filter(host -> host.agent != null && host.agent.history.isRecorder())
+                .toList();
     }
 
     /** Returns the result of a TCP probe by the agent of a host. */
@@ -109,9 +120,24 @@ final class World {
         return trace;
     }
 
+    void occurred(Feature feature) {
+        features.add(feature);
+    }
+
+    void require(boolean holds, String violation) {
+        if (!holds) {
+            throw violation(violation);
+        }
+    }
+
     AssertionError violation(String what) {
         List<String> last = trace.subList(Math.max(0, trace.size() - TRACE_LINES), trace.size());
-        return new AssertionError(what + "\nat " + events.nowMs() + " ms; repeat with -Dsim.seed=" + seed
-                + ", and see more of the trace with -Dsim.trace=<lines>\n" + String.join("\n", last));
+        AssertionError violation = new AssertionError(what + "\nat " + events.nowMs() + " ms; repeat with -Dsim.seed="
+                + seed + ", and see more of the trace with -Dsim.trace=<lines>\n" + String.join("\n", last));
+        // A future of the product can catch what the caller throws.
+        events.after(0, () -> {
+            throw violation;
+        });
+        return violation;
     }
 }

@@ -1,0 +1,111 @@
+package dev.rollcall.registry.sim;
+
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.sim.App.Reason;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Runs one operation at a time on the cluster that the faults have left. Among faults, any instance may lose its traffic and any
+ * change may be late, so only here can the invariants forbid that.
+ */
+final class Drills {
+    /** Above the TTL of an instance, and below the time of a handover. */
+    private static final long DOWN_MS = 14_000;
+
+    private static final long REACTION_MS = 20_000;
+
+    private final World world;
+
+    Drills(World world) {
+        this.world = world;
+    }
+
+    /** Returns two of the drills. The cluster has to converge before each. */
+    List<Runnable> choose() {
+        List<Runnable> all =
+                new ArrayList<>(List.of(this::reload, this::handOver, this::replaceChecker, this::fillStore));
+        Collections.shuffle(all, new Random(world.random.nextLong()));
+        return all.subList(0, 2);
+    }
+
+    private void reload() {
+        Host host = world.any(world.hosts);
+        List<App> apps = host.apps.stream().filter(App::isRegistered).toList();
+        keepingTraffic(
+                Feature.TRAFFIC_KEPT_IN_RELOAD,
+                apps.stream().map(App::key).toList(),
+                () -> apps.forEach(app -> host.reload(app, true)));
+    }
+
+    private void handOver() {
+        Host host = world.any(world.hosts);
+        keepingTraffic(
+                Feature.TRAFFIC_KEPT_IN_HANDOVER,
+                host.apps.stream().filter(App::isRegistered).map(App::key).toList(),
+                () -> {
+                    host.handOver();
+                    world.events.run(DOWN_MS);
+                    host.start();
+                });
+    }
+
+    private void replaceChecker() {
+        keepingTraffic(
+                Feature.STATUS_KEPT_IN_TAKEOVER,
+                world.external.targets.stream().map(ExternalApps.Target::key).toList(),
+                () -> {
+                    world.elected().forEach(host -> host.kill(true));
+                    world.events.run(world.random.nextLong(DOWN_MS));
+                    world.hosts.forEach(Host::start);
+                });
+    }
+
+    /** Invariant: at no revision does one of these instances lose or get traffic. */
+    private void keepingTraffic(Feature feature, List<String> keys, Runnable operation) {
+        world.trace("drill: " + feature);
+        Set<String> before = endpointsAmong(keys);
+        Runnable unchanged = () -> world.require(
+                before.equals(endpointsAmong(keys)),
+                feature + ": the endpoints " + before + " have become " + endpointsAmong(keys));
+        world.store.observers.add(unchanged);
+        operation.run();
+        world.events.run(REACTION_MS);
+        world.store.observers.remove(unchanged);
+        if (!before.isEmpty()) {
+            world.occurred(feature);
+        }
+    }
+
+    private Set<String> endpointsAmong(List<String> keys) {
+        return new TreeSet<>(keys.stream().filter(world.store::isEndpoint).toList());
+    }
+
+    /** Invariant: an instance that fails or is drained loses its traffic, although the store refuses its new status. */
+    private void fillStore() {
+        world.trace("drill: the store is full");
+        world.store.keys.full(true);
+        Host host = world.any(world.hosts);
+        App app = world.any(host.apps);
+        Reason failure = app.firstReport == null ? Reason.FAILED_PROBES : Reason.FAILED_REPORT;
+        ExternalApps.Target target = world.any(
+                world.external.targets.stream().filter(one -> one.probed).toList());
+        Set<String> failing = endpointsAmong(List.of(app.key(), target.key()));
+        host.change(app, world.any(List.of(failure, Reason.DRAINED, Reason.MAINTENANCE)), true);
+        world.external.setListening(target, false);
+        world.events.run(REACTION_MS);
+        for (String key : failing) {
+            String endpoint = key.replace(InstanceRecord.INSTANCES, InstanceRecord.ENDPOINTS);
+            world.require(
+                    !world.store.isEndpoint(key) && world.store.keys.get(endpoint) == null,
+                    key + " keeps its traffic in a full store");
+            world.occurred(Feature.DELETED_FROM_FULL_STORE);
+        }
+        world.store.keys.full(false);
+        world.events.run(REACTION_MS);
+    }
+}

@@ -1,0 +1,18 @@
+package dev.rollcall.registry.sim;
+
+/** An effect that the simulator has observed in the product. An injected fault alone does not show that an invariant was tested. */
+enum Feature {
+    SUSPECT,
+    PROBE_TAKEOVER,
+    STATUS_KEPT_IN_TAKEOVER,
+    OWN_OVERRIDE,
+    REMOTE_OVERRIDE,
+    EXTERNAL_OVERRIDE,
+    SERVICE_LOADED_ON_DEMAND,
+    RELOAD_ADDED,
+    RELOAD_CHANGED,
+    RELOAD_REMOVED,
+    TRAFFIC_KEPT_IN_RELOAD,
+    TRAFFIC_KEPT_IN_HANDOVER,
+    DELETED_FROM_FULL_STORE
+}
