@@ -1,5 +1,7 @@
 package dev.rollcall.registry.history;
 
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import io.vertx.core.json.JsonObject;
 
@@ -21,23 +23,20 @@ record Position(long revision, int partial, long sequence, int instances) {
     static final Position NONE = new Position(0, 0, 1, 0);
 
     String encode() {
-        return new JsonObject()
-                .put("revision", revision)
-                .put("partial", partial)
-                .put("sequence", sequence)
-                .put("instances", instances)
+        return JsonObject.of("revision", revision, "partial", partial, "sequence", sequence, "instances", instances)
                 .encode();
     }
 
     static Position decode(Pair pair) {
         try {
-            JsonObject json = new JsonObject(pair.value());
+            JsonReader json = new JsonReader(JsonReader.parseObject("it", pair.value()))
+                    .require("revision", "partial", "sequence", "instances");
             return new Position(
-                    json.getLong("revision"),
-                    json.getInteger("partial"),
-                    json.getLong("sequence"),
-                    json.getInteger("instances"));
-        } catch (RuntimeException foreign) {
+                    json.longNumber("revision"),
+                    json.number("partial"),
+                    json.longNumber("sequence"),
+                    json.number("instances"));
+        } catch (InvalidServiceException foreign) {
             // Overwritten by a client.
             return NONE;
         }

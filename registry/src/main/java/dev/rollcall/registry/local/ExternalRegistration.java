@@ -2,6 +2,7 @@ package dev.rollcall.registry.local;
 
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import io.vertx.core.Future;
@@ -24,7 +25,8 @@ public final class ExternalRegistration {
                 new Registration.Shared(
                         agent.loop(),
                         agent.store(),
-                        null,
+                        InstanceOrigin.EXTERNAL,
+                        agent.leases(),
                         () -> conditions,
                         agent.watchStarts(),
                         agent.retries(),
@@ -34,7 +36,7 @@ public final class ExternalRegistration {
                         agent.user(),
                         new Owner(criticalTooLong, agent.owner().drainDelayMs())),
                 service.definition(),
-                false);
+                Registration.Source.REQUEST);
     }
 
     private record Owner(Runnable deregister, long drainDelayMs) implements Registration.Owner {

@@ -2,6 +2,7 @@ package dev.rollcall.registry.local;
 
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.port.KeyValue;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
@@ -49,18 +50,16 @@ public final class Handover {
             return JsonObject.of("lease", Long.toHexString(id), "untilMs", untilMs);
         }
 
-        /** @throws RuntimeException if a field is missing or invalid */
-        static @Nullable Lease decode(@Nullable JsonObject json) {
-            return json == null
-                    ? null
-                    : new Lease(Long.parseUnsignedLong(json.getString("lease"), 16), json.getLong("untilMs"));
+        static Lease decode(JsonReader json) {
+            json.require("untilMs");
+            return new Lease(Long.parseUnsignedLong(json.text("lease"), 16), json.longNumber("untilMs"));
         }
     }
 
     Handover(Registration.Shared shared, Registrations registrations) {
         this.loop = shared.loop();
         this.store = shared.store();
-        this.leases = Objects.requireNonNull(shared.leases());
+        this.leases = shared.leases();
         this.registrations = registrations;
     }
 

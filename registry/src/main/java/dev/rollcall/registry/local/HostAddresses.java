@@ -36,6 +36,10 @@ final class HostAddresses {
         return declared.name() + "/" + (complete != null ? complete : declared.at(UNKNOWN)).id();
     }
 
+    boolean isKnownFor(ServiceDefinition declared) {
+        return declared.address() != null || host != null;
+    }
+
     /** Returns the definition with address, id and checks; null while the address is unknown. */
     @Nullable
     ServiceDefinition complete(ServiceDefinition declared) {

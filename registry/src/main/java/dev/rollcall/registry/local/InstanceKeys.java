@@ -1,11 +1,9 @@
 package dev.rollcall.registry.local;
 
 import dev.rollcall.net.store.KeyMirror;
-import dev.rollcall.net.store.RetryQueue;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
+import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.port.KeyValue.Get;
@@ -24,13 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Confined to its loop.
  */
 final class InstanceKeys {
-    private final EventLoopExecutor loop;
-    private final KeyValue store;
-    private final RetryQueue retries;
-
-    /** Whether the audit of a lease finds the changes that the watch has missed. */
-    private final boolean audited;
-
+    private final Registration.Shared shared;
     private final Runnable onChange;
     private final Runnable onListedAgain;
     private final Consumer<Throwable> onFailure;
@@ -103,10 +95,7 @@ final class InstanceKeys {
             Consumer<Throwable> onFailure) {
         this.onFailure = onFailure;
         this.onListedAgain = onListedAgain;
-        this.loop = shared.loop();
-        this.store = shared.store();
-        this.retries = shared.retries();
-        this.audited = shared.leases() != null;
+        this.shared = shared;
         this.onChange = onChange;
         this.instance = new TrackedKey(InstanceRecord.instanceKey(service, id));
         this.endpoint = new TrackedKey(InstanceRecord.endpointKey(service, id));
@@ -194,10 +183,10 @@ final class InstanceKeys {
     }
 
     /** Watches the keys, if a transaction at this revision has just replaced the assumption. */
-    void confirm(long revision, WatchStarts starts) {
+    void confirm(long revision) {
         if (assumed && !closed) {
             KeyMirror<Change> created = newMirror();
-            starts.add(() -> {
+            shared.watchStarts().add(() -> {
                 if (created == mirror && !closed) {
                     created.startAfter(revision);
                 }
@@ -225,11 +214,12 @@ final class InstanceKeys {
             mirror.close();
         }
         assumed = false;
-        StoreSource source = StoreSource.ofKeys(store, names());
-        mirror = (audited
-                        ? KeyMirror.ofAuditedKeys(loop, source, new Changes(), this::listed)
-                        : KeyMirror.ofKeys(loop, source, new Changes(), this::listed))
-                .retryingIn(retries);
+        StoreSource source = StoreSource.ofKeys(shared.store(), names());
+        // The audit of a lease finds the changes that the watch has missed.
+        mirror = (shared.origin() == InstanceOrigin.AGENT
+                        ? KeyMirror.ofAuditedKeys(shared.loop(), source, new Changes(), this::listed)
+                        : KeyMirror.ofKeys(shared.loop(), source, new Changes(), this::listed))
+                .retryingIn(shared.retries());
         return mirror;
     }
 

@@ -5,6 +5,7 @@ import dev.rollcall.registry.check.CheckView;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.Status;
@@ -19,12 +20,12 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,15 +46,9 @@ final class InstanceReconciler implements SharedLease.Holder {
     private static final long CONFLICT_READ_MS = 10_000;
 
     private final EventLoopExecutor loop;
-    private final KeyValue store;
-    private final AgentUser agentUser;
+    private final Registration.Shared shared;
     private final Desired desired;
     private final InstanceKeys keys;
-    /** Null for an external service. */
-    private final SharedLease.@Nullable Pool pool;
-
-    private final Supplier<List<Compare>> conditions;
-    private final WatchStarts watchStarts;
     /** The last one has the desired TTL. The keys may be attached to the others until the next write. */
     private final List<SharedLease> leases = new ArrayList<>(1);
 
@@ -89,13 +84,8 @@ final class InstanceReconciler implements SharedLease.Holder {
 
         List<CheckView> checks();
 
-        long drainDelayMs();
-
-        /** Another agent has taken the id, or has given it up. */
-        void conflictChanged();
-
-        /** Applies a request of another agent, and completes when it is saved. */
-        Future<Void> apply(InstanceRequest request);
+        /** Changes the override, and completes when that is saved. */
+        Future<Void> override(OverrideChange change);
 
         /** Since this revision, the store contains the instance, or no endpoint in place of a status without traffic. */
         void applied(Instance instance, long revision);
@@ -121,8 +111,7 @@ final class InstanceReconciler implements SharedLease.Holder {
     InstanceReconciler(Registration.Shared shared, Desired desired) {
         this.loop = shared.loop();
         this.backoff = new Backoff(50, 3_000, loop.random());
-        this.store = shared.store();
-        this.agentUser = shared.user();
+        this.shared = shared;
         this.agent = shared.agent();
         this.desired = desired;
         Instance instance = desired.instance(agent);
@@ -133,9 +122,6 @@ final class InstanceReconciler implements SharedLease.Holder {
                 this::reconcile,
                 () -> leases.forEach(SharedLease::auditSoon),
                 this::noteRefusal);
-        this.pool = shared.leases();
-        this.conditions = shared.conditions();
-        this.watchStarts = shared.watchStarts();
     }
 
     AgentIdentity agent() {
@@ -187,7 +173,7 @@ final class InstanceReconciler implements SharedLease.Holder {
 
     /** Whether the store may have a record of this instance written by this agent. */
     boolean isInStore() {
-        return leases.stream().anyMatch(lease -> lease.id() != 0) || (pool != null && ownRecord() != null);
+        return leases.stream().anyMatch(lease -> lease.id() != 0) || (!isExternal() && ownRecord() != null);
     }
 
     /** @param isNew whether no earlier run of the agent is known to have registered the instance */
@@ -217,10 +203,10 @@ final class InstanceReconciler implements SharedLease.Holder {
         return Future.join(left).mapEmpty();
     }
 
-    private SharedLease join(SharedLease.Pool from, int ttlSeconds) {
+    private SharedLease join(int ttlSeconds) {
         SharedLease lease = lease();
         if (lease == null || lease.ttlSeconds() != ttlSeconds) {
-            lease = from.join(ttlSeconds, this);
+            lease = shared.leases().join(ttlSeconds, this);
             leases.remove(lease);
             leases.add(lease);
         }
@@ -329,7 +315,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         }
         boolean denied = ((KeyValueException) cause).isDenied();
         String reason = denied
-                ? agentUser.denial(desired.instance(agent).service(), cause)
+                ? shared.user().denial(desired.instance(agent).service(), cause)
                 : String.valueOf(cause.getMessage());
         RegistrationRefusedException refused = new RegistrationRefusedException(toString(), reason, denied);
         if (refusal == null) {
@@ -365,7 +351,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         }
         if (conflictingAgent != null) {
             conflictingAgent = null;
-            desired.conflictChanged();
+            shared.owner().conflictChanged();
         }
         Pair record = stored == null ? null : keys.instance().pair();
         InstanceRequest request = record == null ? null : InstanceRequest.in(record.value());
@@ -376,7 +362,8 @@ final class InstanceReconciler implements SharedLease.Holder {
             appliedRequest = null;
         } else if (request.publicKey().isEmpty() && !request.equals(appliedRequest)) {
             appliedRequest = request;
-            return desired.apply(request).compose(saved -> step());
+            Instant now = Instant.ofEpochMilli(loop.currentTimeMillis());
+            return desired.override(request.change().receivedAt(now)).compose(saved -> step());
         }
         Goal goal = desired.goal();
         if (goal == Goal.ABSENT) {
@@ -388,36 +375,38 @@ final class InstanceReconciler implements SharedLease.Holder {
             loggedStatus = null;
             LOG.warn("{}: instance record was deleted from the store, registering again", this);
         }
-        if (pool == null) {
-            // Until the first probes complete, the record says more than this agent knows. A missing one may have been
-            // deleted as dead.
-            boolean known = goal != Goal.PRELIMINARY
-                    || (stored == null
-                            ? !wanted.isEndpoint()
-                            : request != null
-                                    || !stored.details()
-                                            .override()
-                                            .equals(wanted.details().override()));
-            return known ? write(wanted, null, 0) : Future.succeededFuture();
+        if (isExternal()) {
+            return goal == Goal.PRELIMINARY && awaitsProbes(stored, wanted, request)
+                    ? Future.succeededFuture()
+                    : write(wanted, null, 0);
         }
-        return writeUnderLease(pool, wanted, goal == Goal.PRELIMINARY ? stored : null);
+        return writeUnderLease(wanted, goal == Goal.PRELIMINARY ? stored : null);
+    }
+
+    /** An external record says more than a checker without results knows. A missing one may have been deleted as dead. */
+    private static boolean awaitsProbes(@Nullable Instance stored, Instance wanted, @Nullable InstanceRequest request) {
+        if (stored == null) {
+            return wanted.isEndpoint();
+        }
+        return request == null
+                && stored.details().override().equals(wanted.details().override());
     }
 
     /** @param stored the record, as long as some checks have no result; otherwise null */
-    private Future<Void> writeUnderLease(SharedLease.Pool from, Instance wanted, @Nullable Instance stored) {
+    private Future<Void> writeUnderLease(Instance wanted, @Nullable Instance stored) {
         Instance earlier =
                 stored != null && stored.agent().epoch() < agent.epoch() && stored.isEndpoint() ? stored : null;
         // After a handover the checks continue with their statuses, so only a new one has to be awaited.
         Instance instance = earlier != null && (!handedOver || wanted.status() == Status.STARTING) ? earlier : wanted;
-        if (from.handoverLease() != 0) {
-            return write(instance, null, from.handoverLease());
+        if (shared.leases().handoverLease() != 0) {
+            return write(instance, null, shared.leases().handoverLease());
         }
         if (earlier != null && !handedOver) {
             // A restarted agent must not take a healthy service out of traffic. The record of the previous run stays
             // until the first probes complete or its lease expires.
             return Future.succeededFuture();
         }
-        SharedLease lease = join(from, wanted.ttlSeconds());
+        SharedLease lease = join(wanted.ttlSeconds());
         // Evaluate the keys again after a grant, because another agent may have taken them meanwhile.
         return lease.id() == 0 ? lease.grant().compose(ignored -> step()) : write(instance, lease, lease.id());
     }
@@ -429,12 +418,16 @@ final class InstanceReconciler implements SharedLease.Holder {
 
     /** An external service belongs to the agent that checks it. */
     private boolean owns(Instance stored) {
-        return stored.details().external() ? pool == null : pool != null && agent.owns(stored.agent());
+        return stored.details().origin() == shared.origin() && (isExternal() || agent.owns(stored.agent()));
+    }
+
+    private boolean isExternal() {
+        return shared.origin() == InstanceOrigin.EXTERNAL;
     }
 
     private Future<Void> accept(InstanceRequest request, Pair record) {
-        String accepted = asStored(
-                request.accept(desired.checks(), desired.drainDelayMs()).addTo(record.value()));
+        long delayMs = shared.owner().drainDelayMs();
+        String accepted = asStored(request.accept(desired.checks(), delayMs).addTo(record.value()));
         return txn(List.of(new Put(record.key(), accepted, record.lease())))
                 .recover(cause -> writeFailed(null, 0, cause).mapEmpty())
                 .map(result -> {
@@ -451,11 +444,9 @@ final class InstanceReconciler implements SharedLease.Holder {
     /** Writes if the keys are unchanged, and reads them otherwise. Fails if only a further condition is false. */
     private Future<KeyValue.TxnResult> txn(List<Op> writes) {
         List<Compare> unchanged = keys.unchanged();
-        List<Compare> further = conditions.get();
-        List<Compare> all = further.isEmpty()
-                ? unchanged
-                : Stream.concat(unchanged.stream(), further.stream()).toList();
-        return loop.withTimeout(CALL_TIMEOUT_MS, store.txn(all, writes, keys.reads()))
+        List<Compare> further = shared.conditions().get();
+        List<Compare> all = Stream.concat(unchanged.stream(), further.stream()).toList();
+        return loop.withTimeout(CALL_TIMEOUT_MS, shared.store().txn(all, writes, keys.reads()))
                 .compose(result -> {
                     if (result.succeeded() || further.isEmpty()) {
                         return Future.succeededFuture(result);
@@ -479,7 +470,7 @@ final class InstanceReconciler implements SharedLease.Holder {
      */
     private void adjustEpoch(@Nullable Instance stored) {
         epochAdjusted = true;
-        if (stored != null && pool == null) {
+        if (stored != null && isExternal()) {
             if (owns(stored)) {
                 desired.found(stored, false);
             }
@@ -495,7 +486,7 @@ final class InstanceReconciler implements SharedLease.Holder {
 
     private Future<Void> write(Instance instance, @Nullable SharedLease lease, long leaseId) {
         JsonObject json = InstanceRecord.encode(instance);
-        boolean handingOver = pool != null && leaseId == pool.handoverLease();
+        boolean handingOver = !isExternal() && leaseId == shared.leases().handoverLease();
         String record = asStored((handingOver ? InstanceRecord.handedOver(json) : json).encode());
         // gRPC clients would connect to port 0.
         String endpoint = instance.isEndpoint() && instance.port() != 0
@@ -527,7 +518,7 @@ final class InstanceReconciler implements SharedLease.Holder {
                 keys.applyReads(result.result());
                 stepPending = true;
             }
-            keys.confirm(revision, watchStarts);
+            keys.confirm(revision);
             return Future.succeededFuture();
         });
     }
@@ -585,7 +576,7 @@ final class InstanceReconciler implements SharedLease.Holder {
      */
     private Future<Void> blameLease(SharedLease lease, long leaseId, Throwable denial) {
         List<Op> neverRun = keys.names().stream().<Op>map(Delete::new).toList();
-        return loop.withTimeout(CALL_TIMEOUT_MS, store.txn(List.of(), List.of(), neverRun))
+        return loop.withTimeout(CALL_TIMEOUT_MS, shared.store().txn(List.of(), List.of(), neverRun))
                 .transform(probe -> {
                     if (probe.failed()) {
                         return Future.failedFuture(denial);
@@ -600,7 +591,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         loggedStatus = null;
         if (!other.equals(conflictingAgent)) {
             conflictingAgent = other;
-            desired.conflictChanged();
+            shared.owner().conflictChanged();
             LOG.error(
                     "{} is already registered by agent {} (epoch {}), this is agent {} (epoch {}):"
                             + " change {}--service-id of one of them, or stop one",

@@ -2,11 +2,11 @@ package dev.rollcall.registry.local;
 
 import dev.rollcall.registry.check.CheckView;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -38,17 +38,15 @@ record InstanceRequest(
             return null;
         }
         try {
-            if (!(new JsonObject(record).getValue(FIELD) instanceof JsonObject json)) {
-                return null;
-            }
+            JsonReader json =
+                    new JsonReader(new JsonObject(record)).child(FIELD).require("id", "publicKey");
             return new InstanceRequest(
-                    Objects.requireNonNull(json.getString("id")),
+                    json.text("id"),
                     OverrideChange.decode(json),
-                    Objects.requireNonNull(json.getString("publicKey")),
-                    json.getString("reply"),
-                    json.getLong("drainDelayMs", 0L));
-        } catch (DecodeException | ClassCastException | NullPointerException | InvalidServiceException malformed) {
-            // JsonObject reports nulls and values of the wrong type with these exceptions.
+                    json.text("publicKey"),
+                    json.textOrNull("reply"),
+                    json.longNumber("drainDelayMs"));
+        } catch (DecodeException | InvalidServiceException malformed) {
             return null;
         }
     }

@@ -2,6 +2,9 @@ package dev.rollcall.registry.local;
 
 import dev.rollcall.net.file.PrivateFiles;
 import dev.rollcall.registry.local.SavedServices.Change;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.JsonReader;
+import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -44,11 +47,11 @@ final class Journal {
             int number = 1;
             for (String line = in.readLine(); line != null; line = in.readLine(), number++) {
                 try {
-                    JsonObject json = new JsonObject(line);
-                    if (json.getLong("follows") == content) {
+                    JsonReader json = new JsonReader(new JsonObject(line)).require("follows");
+                    if (json.longNumber("follows") == content) {
                         changes.add(Change.decode(json));
                     }
-                } catch (RuntimeException damaged) {
+                } catch (DecodeException | InvalidServiceException | IllegalArgumentException damaged) {
                     LOG.warn("line {} of {} is incomplete or damaged: the change in it is lost", number, path);
                 }
             }

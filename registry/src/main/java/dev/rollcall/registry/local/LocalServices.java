@@ -4,9 +4,11 @@ import dev.rollcall.net.store.RetryQueue;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.check.Probes;
+import dev.rollcall.registry.local.InstanceModes.Drain;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
@@ -25,6 +27,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
@@ -51,11 +54,8 @@ public final class LocalServices {
     public static final String DEFAULT_MAINTENANCE = "in maintenance mode, no reason given";
 
     private final EventLoopExecutor loop;
-    private final Probes probes;
     private final EndpointTable table;
     private final long drainDelayMs;
-    private final HostAddresses addresses;
-    private final AgentUser agentUser;
     /** Who requests the changes; empty for this agent. */
     private final String user;
 
@@ -89,29 +89,24 @@ public final class LocalServices {
             EndpointTable table,
             LocalServicesOptions options) {
         this.loop = loop;
-        this.probes = newProbes.apply(loop);
         this.table = table;
-        this.addresses = new HostAddresses();
-        this.agentUser = new AgentUser();
         this.user = "";
         this.drainDelayMs = options.drainDelay().toMillis();
         this.shared = new Registration.Shared(
                 loop,
                 store,
+                InstanceOrigin.AGENT,
                 new SharedLease.Pool(loop, store),
                 List::of,
                 new WatchStarts(loop),
                 // The lists and leases of all agents come first. No write depends on these watches.
                 new RetryQueue(loop, () -> store.spreadMs() * 3 / 2),
-                probes,
+                newProbes.apply(loop),
                 agent,
-                addresses,
-                agentUser,
+                new HostAddresses(),
+                new AgentUser(),
                 new Owner());
-        this.registrations = new Registrations(
-                (definition, configured) -> new Registration(shared, definition, configured),
-                options.configured(),
-                options.runtimeCommands());
+        this.registrations = new Registrations(shared, options.configured(), options.runtimeCommands());
         this.node = new LocalNode(shared, registrations, this::saveAll);
         this.handover = new Handover(shared, registrations);
         this.namesakes = new Namesakes(shared, registrations);
@@ -159,11 +154,8 @@ public final class LocalServices {
 
     private LocalServices(LocalServices services, String user) {
         this.loop = services.loop;
-        this.probes = services.probes;
         this.table = services.table;
         this.drainDelayMs = services.drainDelayMs;
-        this.addresses = services.addresses;
-        this.agentUser = services.agentUser;
         this.registrations = services.registrations;
         this.shared = services.shared;
         this.node = services.node;
@@ -190,7 +182,7 @@ public final class LocalServices {
      */
     public void setAgentUser(String name) {
         loop.run(() -> {
-            if (agentUser.set(name)) {
+            if (shared.user().set(name)) {
                 node.publish();
                 registrations.refreshStarted();
             }
@@ -235,7 +227,7 @@ public final class LocalServices {
      */
     public void setHostAddress(@Nullable String address) {
         loop.run(() -> {
-            addresses.setHost(address);
+            shared.addresses().setHost(address);
             registrations.refresh();
         });
     }
@@ -249,7 +241,7 @@ public final class LocalServices {
      */
     public void replaceAddress(String declared, String replacement) {
         loop.run(() -> {
-            addresses.replace(declared, replacement);
+            shared.addresses().replace(declared, replacement);
             registrations.refresh();
         });
     }
@@ -260,8 +252,8 @@ public final class LocalServices {
      */
     public Future<Reconfiguration> reconfigure(List<ServiceDefinition> configured) {
         return loop.call(() -> {
-            Reconfiguration done = registrations.reconfigure(configured, addresses::nameOf, removed -> {
-                var unused = deregister(removed, "removed from the configuration");
+            Reconfiguration done = registrations.reconfigure(configured, removed -> {
+                var unused = deregister(removed, Drain.UNCONFIGURED);
             });
             return saveOrWarn(!done.changed().isEmpty()).map(done);
         });
@@ -312,11 +304,8 @@ public final class LocalServices {
      * @param keepChecks whether checks of a registered instance stay if the definition has none with their id
      */
     public Future<Void> register(ServiceDefinition definition, boolean keepChecks) {
-        return change(
-                definition.name(),
-                String.valueOf(definition.id()),
-                true,
-                () -> registrations.register(definition, keepChecks, user));
+        String id = String.valueOf(definition.id());
+        return redefine(definition.name(), id, () -> registrations.register(definition, keepChecks, user));
     }
 
     /**
@@ -325,14 +314,10 @@ public final class LocalServices {
      * the agent's configuration cannot be deregistered.
      */
     public Future<Void> deregister(String service, String id) {
-        return loop.call(() -> {
-            Registration registration = registrations.require(service, id);
-            Registrations.requireChangeable(registration);
-            return deregister(registration, "deregistration requested");
-        });
+        return loop.call(() -> deregister(registrations.requireChangeable(service, id), Drain.DEREGISTERED));
     }
 
-    private Future<Void> deregister(Registration registration, String reason) {
+    private Future<Void> deregister(Registration registration, Drain reason) {
         Future<?> drained = registration.isInStore()
                 ? writeDraining(List.of(registration), reason).otherwiseEmpty()
                 : Future.succeededFuture();
@@ -348,7 +333,7 @@ public final class LocalServices {
                 registration.withdraw();
             } else if (registrations.contains(registration)) {
                 LOG.warn("{}: deregistered, because it has been critical for too long", registration.name());
-                deregister(registration, "critical for too long")
+                deregister(registration, Drain.CRITICAL_TOO_LONG)
                         .onFailure(
                                 cause -> LOG.warn("{}: {}", registration.name(), String.valueOf(cause.getMessage())));
             }
@@ -386,20 +371,12 @@ public final class LocalServices {
      * @param reason for people, in the instance record; may be empty
      */
     public Future<Void> setMaintenance(String service, String id, boolean enabled, String reason) {
-        return change(
-                service,
-                id,
-                false,
-                () -> registrations.require(service, id).setMaintenance(maintenanceReason(enabled, reason), user));
+        return changeModes(service, id, modes -> modes.setMaintenance(maintenanceReason(enabled, reason), user));
     }
 
     /** See {@link InstanceRequests#override}. Completes when the change is saved, or cannot be. */
     Future<Void> override(String service, String id, OverrideChange change) {
-        return loop.call(() -> {
-            Registration registration = registrations.require(service, id);
-            registration.override(change);
-            return shared.owner().save(registration);
-        });
+        return loop.call(() -> registrations.require(service, id).override(change));
     }
 
     /** Returns what other parts of this package share with the registrations. */
@@ -426,18 +403,15 @@ public final class LocalServices {
     public Future<Void> setAgentMaintenance(boolean enabled, String reason) {
         return loop.call(() -> {
             String mode = maintenanceReason(enabled, reason);
-            if (enabled != registrations.isAgentInMaintenance()) {
-                registrations.all().forEach(registration -> registration.setDrainUser(user));
+            if (enabled == (registrations.agentMaintenance() == null)) {
+                registrations.all().forEach(registration -> registration.modes().setDrainUser(user));
             }
             boolean changed = registrations.setAgentMaintenance(mode);
             for (Registration registration : registrations.all()) {
-                changed |= registration.setTeamMaintenance(null, user);
-            }
-            if (changed && file != null) {
-                file.changed();
+                changed |= registration.modes().setTeamMaintenance(null, user);
             }
             node.publish();
-            return save();
+            return changed ? saveAll() : save();
         });
     }
 
@@ -447,16 +421,12 @@ public final class LocalServices {
      */
     @API(status = API.Status.INTERNAL)
     public Future<Void> setTeamMaintenance(String service, String id, boolean enabled, String reason) {
-        return change(
-                service,
-                id,
-                false,
-                () -> registrations.require(service, id).setTeamMaintenance(maintenanceReason(enabled, reason), user));
+        return changeModes(service, id, modes -> modes.setTeamMaintenance(maintenanceReason(enabled, reason), user));
     }
 
     /** Whether the mode of {@link #setAgentMaintenance} is on. */
     public Future<Boolean> isAgentInMaintenance() {
-        return loop.call(() -> Future.succeededFuture(registrations.isAgentInMaintenance()));
+        return loop.call(() -> Future.succeededFuture(registrations.agentMaintenance() != null));
     }
 
     private static @Nullable String maintenanceReason(boolean enabled, String reason) {
@@ -469,12 +439,12 @@ public final class LocalServices {
 
     /** Adds a check to an instance, or replaces the one with the same id. */
     public Future<Void> addCheck(String service, String id, CheckDefinition check) {
-        return change(service, id, true, () -> registrations.addCheck(service, id, check, user));
+        return redefine(service, id, () -> registrations.addCheck(service, id, check, user));
     }
 
     /** Removes a check. Without any other, a service gets the same default check as without any from the start. */
     public Future<Void> removeCheck(String service, String id, String checkId) {
-        return change(service, id, true, () -> registrations.removeCheck(service, id, checkId, user));
+        return redefine(service, id, () -> registrations.removeCheck(service, id, checkId, user));
     }
 
     /**
@@ -500,14 +470,20 @@ public final class LocalServices {
         return file == null ? Future.succeededFuture() : file.close();
     }
 
-    /** @param change returns whether anything has changed */
-    private Future<Void> change(String service, String id, boolean redefines, BooleanSupplier change) {
-        return loop.call(() -> {
-            if (change.getAsBoolean()) {
-                changed(registrations.require(service, id), redefines);
-            }
-            return save();
-        });
+    private Future<Void> changeModes(String service, String id, Predicate<InstanceModes> change) {
+        return loop.call(
+                () -> saveIf(change.test(registrations.require(service, id).modes()), service, id, false));
+    }
+
+    private Future<Void> redefine(String service, String id, BooleanSupplier change) {
+        return loop.call(() -> saveIf(change.getAsBoolean(), service, id, true));
+    }
+
+    private Future<Void> saveIf(boolean changed, String service, String id, boolean redefined) {
+        if (changed) {
+            changed(registrations.require(service, id), redefined);
+        }
+        return save();
     }
 
     private void changed(Registration registration, boolean redefined) {
@@ -540,7 +516,7 @@ public final class LocalServices {
 
     /** Returns the faults that prevent health checks from running. */
     public ProbeProblems checkProblems() {
-        return probes.problems();
+        return shared.probes().problems();
     }
 
     /**
@@ -550,18 +526,15 @@ public final class LocalServices {
      * @param service null for all services
      */
     public Future<Void> drain(@Nullable String service) {
-        return requestDrain(
-                service,
-                selected ->
-                        writeDraining(selected, Registration.DRAIN_REQUESTED).mapEmpty());
+        return drain(service, Drain.REQUESTED, false);
     }
 
-    private Future<Void> requestDrain(@Nullable String service, Function<List<Registration>, Future<Void>> drain) {
+    private Future<Void> drain(@Nullable String service, Drain cause, boolean wait) {
         return loop.call(() -> {
             List<Registration> selected = registrations.of(service);
-            boolean changed = !selected.stream().allMatch(Registration::isDrainRequested);
-            Future<Void> drained = drain.apply(selected);
-            return saveOrWarn(changed).compose(ignored -> drained);
+            boolean changed = !selected.stream().allMatch(one -> one.modes().isDrainRequested());
+            Future<?> drained = wait ? drainAndWait(selected, cause) : writeDraining(selected, cause);
+            return saveOrWarn(changed && cause == Drain.REQUESTED).compose(saved -> drained.mapEmpty());
         });
     }
 
@@ -569,7 +542,7 @@ public final class LocalServices {
      * Drains services like {@link #drain}, then waits until this agent's table shows it and the drain delay has passed.
      */
     public Future<Void> drainAndWait(@Nullable String service) {
-        return requestDrain(service, selected -> drainAndWait(selected, Registration.DRAIN_REQUESTED));
+        return drain(service, Drain.REQUESTED, true);
     }
 
     /**
@@ -578,10 +551,7 @@ public final class LocalServices {
      * @param wait whether to wait like {@link #drainAndWait(String)}
      */
     public Future<Void> drainUntilRestart(@Nullable String service, boolean wait) {
-        return loop.call(() -> wait
-                ? drainAndWait(registrations.of(service), Registration.DRAIN_UNTIL_RESTART)
-                : writeDraining(registrations.of(service), Registration.DRAIN_UNTIL_RESTART)
-                        .mapEmpty());
+        return drain(service, Drain.UNTIL_RESTART, wait);
     }
 
     /** @deprecated use {@link #drainAndWait(String)} */
@@ -598,8 +568,8 @@ public final class LocalServices {
     public Future<Void> undrain(@Nullable String service) {
         return loop.call(() -> {
             List<Registration> selected = registrations.of(service);
-            boolean changed = selected.stream().anyMatch(Registration::isDrainRequested);
-            selected.forEach(registration -> registration.undrain(user));
+            boolean changed = selected.stream().anyMatch(one -> one.modes().isDrainRequested());
+            selected.forEach(registration -> registration.modes().undrain(user));
             return saveOrWarn(changed);
         });
     }
@@ -614,7 +584,7 @@ public final class LocalServices {
                 .compose(ignored -> Future.join(
                         registrations.all().stream().map(Registration::stop).toList()))
                 .eventually(node::stop)
-                .eventually(probes::close)
+                .eventually(shared.probes()::close)
                 .eventually(this::closeFile)
                 .<Void>mapEmpty()
                 .otherwiseEmpty());
@@ -627,10 +597,10 @@ public final class LocalServices {
                         registrations.all().stream()
                                 .filter(Registration::isInStore)
                                 .toList(),
-                        "the agent is stopping");
+                        Drain.AGENT_STOPS);
     }
 
-    private Future<List<DrainResult>> writeDraining(List<Registration> selected, String reason) {
+    private Future<List<DrainResult>> writeDraining(List<Registration> selected, Drain reason) {
         List<Future<DrainResult>> writes = selected.stream()
                 .map(registration -> registration.drain(reason, user))
                 .toList();
@@ -638,7 +608,7 @@ public final class LocalServices {
                 .map(ignored -> writes.stream().map(Future::result).toList());
     }
 
-    private Future<Void> drainAndWait(List<Registration> selected, String reason) {
+    private Future<Void> drainAndWait(List<Registration> selected, Drain reason) {
         return writeDraining(selected, reason).compose(drained -> {
             List<Future<Void>> shown = IntStream.range(0, selected.size())
                     .mapToObj(at -> table.awaitRevision(

@@ -3,16 +3,15 @@ package dev.rollcall.registry.local;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Origin;
 import dev.rollcall.registry.model.InstanceOverride.Part;
+import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.apiguardian.api.API;
 
 /**
@@ -67,15 +66,11 @@ public record OverrideChange(InstanceOverride set, Set<Part> ended, String reaso
         return set.isEmpty() ? json : json.put("set", set.encode());
     }
 
-    /** @throws RuntimeException if a field is missing or invalid */
-    static OverrideChange decode(JsonObject json) {
-        JsonArray ended = json.getJsonArray("end");
-        return new OverrideChange(
-                InstanceOverride.decode(json.getJsonObject("set", new JsonObject())),
-                Arrays.stream(Part.values())
-                        .filter(part -> ended.contains(part.text()))
-                        .collect(Collectors.toSet()),
-                json.getString("reason", ""),
-                Objects.requireNonNull(json.getString("user")));
+    static OverrideChange decode(JsonReader json) {
+        json.require("end", "user");
+        Set<Part> ended = EnumSet.allOf(Part.class);
+        ended.removeIf(part -> !json.texts("end").contains(part.text()));
+        InstanceOverride set = InstanceOverride.decode(json.object("set"));
+        return new OverrideChange(set, ended, json.text("reason"), json.text("user"));
     }
 }

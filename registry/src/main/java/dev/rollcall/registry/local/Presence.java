@@ -12,7 +12,6 @@ import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Future;
 import java.time.Instant;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -99,9 +98,7 @@ public final class Presence {
                 return Future.succeededFuture();
             }
             List<Op> writes = handover.beginStop()
-                    ? puts(
-                            record().encode(),
-                            Objects.requireNonNull(shared.leases()).handoverLease())
+                    ? puts(record().encode(), shared.leases().handoverLease())
                     : List.of(new Delete(key), new Delete(key + AgentRecord.ALIVE));
             return loop.withTimeout(
                             CALL_TIMEOUT_MS,
@@ -169,8 +166,7 @@ public final class Presence {
             changed();
             return;
         }
-        SharedLease joined =
-                Objects.requireNonNull(shared.leases()).join(ServiceDefinition.DEFAULT_TTL_SECONDS, holder);
+        SharedLease joined = shared.leases().join(ServiceDefinition.DEFAULT_TTL_SECONDS, holder);
         lease = joined;
         writing = (joined.id() == 0 ? joined.grant() : Future.<Void>succeededFuture())
                 .compose(granted -> write(joined))

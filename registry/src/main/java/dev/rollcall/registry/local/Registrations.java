@@ -1,5 +1,6 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.registry.local.Registration.Source;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Footprint;
@@ -17,7 +18,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,7 +29,7 @@ final class Registrations {
 
     private static final Logger LOG = LoggerFactory.getLogger(Registrations.class);
 
-    private final Factory factory;
+    private final Registration.Shared shared;
     private final boolean runtimeCommands;
     private final Set<Registration> all = new LinkedHashSet<>();
     private final RegistrationIndex byName =
@@ -49,21 +49,15 @@ final class Registrations {
     private boolean started;
     private Runnable onChange = () -> {};
 
-    /** Creates a registration that is not started yet. */
-    @FunctionalInterface
-    interface Factory {
-        Registration create(ServiceDefinition definition, boolean configured);
-    }
-
     /**
      * @param configured services of the agent's configuration, which cannot be changed at runtime
      * @param runtimeCommands see {@link LocalServicesOptions#runtimeCommands}
      */
-    Registrations(Factory factory, List<ServiceDefinition> configured, boolean runtimeCommands) {
-        this.factory = factory;
+    Registrations(Registration.Shared shared, List<ServiceDefinition> configured, boolean runtimeCommands) {
+        this.shared = shared;
         this.runtimeCommands = runtimeCommands;
         requireDistinct(configured);
-        configured.forEach(definition -> add(factory.create(definition, true)));
+        configured.forEach(definition -> add(definition, Source.CONFIGURATION));
     }
 
     /** Sets the listener of added and removed registrations, of new addresses, and of the state of the host. */
@@ -76,12 +70,27 @@ final class Registrations {
         onChange.run();
     }
 
-    private void add(Registration registration) {
+    /** Adds a registration that is not started yet. */
+    private Registration add(ServiceDefinition definition, Source source) {
+        Registration added = new Registration(shared, definition, source);
         onChange.run();
-        registration.setNode(node);
-        all.add(registration);
-        usedBytes.addAndGet(registration.heapBytes());
-        usedChecks += registration.declared().checks().size();
+        added.setNode(node);
+        added.modes().setAgentMaintenance(agentMaintenance);
+        all.add(added);
+        count(added, 1);
+        index(added);
+        return added;
+    }
+
+    private void count(Registration registration, int sign) {
+        usedBytes.addAndGet(sign * registration.heapBytes());
+        usedChecks += sign * registration.declared().checks().size();
+    }
+
+    private void redefine(Registration registration, ServiceDefinition definition, Source source) {
+        count(registration, -1);
+        registration.change(definition, source);
+        count(registration, 1);
         index(registration);
     }
 
@@ -130,7 +139,7 @@ final class Registrations {
             if (allowed.size() < definition.checks().size()) {
                 LOG.warn("{}: its command checks are dropped, because --enable-script-checks is not set", name);
             }
-            add(factory.create(definition.withChecks(allowed), false));
+            add(definition.withChecks(allowed), Source.REQUEST);
         }
         for (Registration registration : all) {
             SavedInstance earlier = saved.instances().get(registration.stableName());
@@ -140,7 +149,7 @@ final class Registrations {
             if (earlier != null) {
                 registration.resume(earlier);
                 String reason = savedMaintenance.remove(earlier.name());
-                registration.resumeMaintenance(earlier.override().maintenance() == null ? reason : null);
+                registration.modes().resumeMaintenance(earlier.override().maintenance() == null ? reason : null);
             }
         }
         setAgentMaintenance(saved.agentMaintenance());
@@ -156,7 +165,7 @@ final class Registrations {
             return false;
         }
         agentMaintenance = reason;
-        all.forEach(registration -> registration.setAgentMaintenance(reason));
+        all.forEach(registration -> registration.modes().setAgentMaintenance(reason));
         return true;
     }
 
@@ -175,22 +184,16 @@ final class Registrations {
         return agentMaintenance;
     }
 
-    boolean isAgentInMaintenance() {
-        return agentMaintenance != null;
-    }
-
     /** Returns what has to be kept for {@link #restore}. */
     SavedServices saved() {
         Map<String, String> maintenance = new HashMap<>(savedMaintenance);
         Map<String, SavedInstance> instances = new HashMap<>();
         for (Registration registration : all) {
-            String reason = registration.maintenance();
-            if (reason != null) {
-                maintenance.put(registration.name(), reason);
-            }
             SavedInstance instance = registration.saved();
             if (instance != null) {
                 instances.put(registration.stableName(), instance);
+                maintenance.compute(
+                        instance.name(), (name, earlier) -> instance.override().maintenance());
             }
         }
         return new SavedServices(
@@ -212,7 +215,7 @@ final class Registrations {
                         current.stableName(),
                         redefined,
                         redefined && !current.isConfigured() ? current.declared() : null,
-                        current.maintenance(),
+                        current.modes().override().maintenance(),
                         current.saved());
     }
 
@@ -260,10 +263,7 @@ final class Registrations {
         for (Registration registration : all) {
             registration.refresh();
             index(registration);
-            String reason = savedMaintenance.remove(registration.name());
-            if (reason != null) {
-                registration.resumeMaintenance(reason);
-            }
+            registration.modes().resumeMaintenance(savedMaintenance.remove(registration.name()));
         }
     }
 
@@ -283,16 +283,13 @@ final class Registrations {
             requireAllowed(named.checks());
             requireRoom(1, named.checks().size());
             requireBytes(named.heapBytes());
-            Registration added = factory.create(named, false);
-            added.setRegistrationUser(user);
-            added.setAgentMaintenance(agentMaintenance);
-            add(added);
+            Registration added = add(named, Source.REQUEST);
+            added.modes().setRegistrationUser(user);
             startAfterDeparture(added, named.name() + "/" + id);
             return true;
         }
-        requireChangeable(existing);
         return change(
-                existing,
+                requireChangeable(definition.name(), id),
                 keepChecks ? withOtherChecks(named, existing.declared().checks()) : named,
                 user);
     }
@@ -309,54 +306,42 @@ final class Registrations {
      * Replaces the configured services, and touches only those that differ. As at the start, the configuration replaces a
      * registration at runtime, which keeps its traffic, its drain and its override.
      *
-     * @param naming returns the service and the id that a definition has on this host
      * @param deregister has to {@link #remove} the registration
      */
-    Reconfiguration reconfigure(
-            List<ServiceDefinition> definitions,
-            Function<ServiceDefinition, String> naming,
-            Consumer<Registration> deregister) {
+    Reconfiguration reconfigure(List<ServiceDefinition> definitions, Consumer<Registration> deregister) {
+
         requireDistinct(definitions);
+        HostAddresses addresses = shared.addresses();
         Map<String, ServiceDefinition> wanted = new LinkedHashMap<>();
         for (ServiceDefinition definition : definitions) {
-            if (wanted.put(naming.apply(definition), definition) != null) {
+            if (wanted.put(addresses.nameOf(definition), definition) != null) {
                 throw new InvalidServiceException(
-                        "two services are " + naming.apply(definition) + ": give one of them another id");
+                        "two services are " + addresses.nameOf(definition) + ": give one of them another id");
             }
         }
         List<Registration> replaced = all.stream()
-                .filter(one -> one.isConfigured() || wanted.containsKey(naming.apply(one.declared())))
+                .filter(one -> one.isConfigured() || wanted.containsKey(addresses.nameOf(one.declared())))
                 .toList();
         List<String> changed = new ArrayList<>();
         List<String> removed = new ArrayList<>();
         for (Registration registration : replaced) {
-            String name = naming.apply(registration.declared());
+            String name = addresses.nameOf(registration.declared());
             ServiceDefinition definition = wanted.remove(name);
             if (definition == null) {
                 removed.add(name);
                 deregister.accept(registration);
             } else if (!registration.isConfigured() || !definition.equals(registration.declared())) {
                 changed.add(name);
-                usedChecks += definition.checks().size()
-                        - registration.declared().checks().size();
-                usedBytes.addAndGet(-registration.heapBytes());
-                registration.configure(definition);
-                index(registration);
+                redefine(registration, definition, Source.CONFIGURATION);
             }
         }
-        wanted.forEach((name, definition) -> {
-            Registration added = factory.create(definition, true);
-            added.setAgentMaintenance(agentMaintenance);
-            add(added);
-            startAfterDeparture(added, name);
-        });
+        wanted.forEach((name, definition) -> startAfterDeparture(add(definition, Source.CONFIGURATION), name));
         return new Reconfiguration(List.copyOf(wanted.keySet()), changed, removed);
     }
 
     /** Adds a check to an instance, or replaces the one with the same id. */
     boolean addCheck(String service, String id, CheckDefinition check, String user) {
-        Registration registration = require(service, id);
-        requireChangeable(registration);
+        Registration registration = requireChangeable(service, id);
         List<CheckDefinition> checks = new ArrayList<>(registration.declared().checks());
         checks.removeIf(other -> other.id().equals(check.id()));
         checks.add(check);
@@ -364,8 +349,7 @@ final class Registrations {
     }
 
     boolean removeCheck(String service, String id, String checkId, String user) {
-        Registration registration = require(service, id);
-        requireChangeable(registration);
+        Registration registration = requireChangeable(service, id);
         List<CheckDefinition> checks = new ArrayList<>(registration.declared().checks());
         if (!checks.removeIf(check -> check.id().equals(checkId))) {
             throw UnknownServiceException.check(service, id, checkId);
@@ -381,13 +365,8 @@ final class Registrations {
             return false;
         }
         requireBytes(definition.heapBytes() - registration.heapBytes());
-        usedBytes.addAndGet(-registration.heapBytes());
-        usedChecks +=
-                definition.checks().size() - registration.declared().checks().size();
-        registration.setRegistrationUser(user);
-        registration.change(definition);
-        usedBytes.addAndGet(registration.heapBytes());
-        index(registration);
+        registration.modes().setRegistrationUser(user);
+        redefine(registration, definition, Source.REQUEST);
         return true;
     }
 
@@ -415,13 +394,15 @@ final class Registrations {
         });
     }
 
-    /** Refuses a change of a service that the agent's configuration defines. */
-    static void requireChangeable(Registration registration) {
+    /** Returns an instance, unless the agent's configuration defines it. */
+    Registration requireChangeable(String service, String id) {
+        Registration registration = require(service, id);
         if (registration.isConfigured()) {
             throw new InvalidServiceException("service " + registration.name()
                     + " is defined by the agent's flags or services file: change it there, or use maintenance mode to"
                     + " stop its traffic");
         }
+        return registration;
     }
 
     @Nullable

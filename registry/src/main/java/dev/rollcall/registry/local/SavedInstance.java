@@ -1,11 +1,10 @@
 package dev.rollcall.registry.local;
 
-import static java.util.Objects.requireNonNull;
-
 import dev.rollcall.registry.check.ReportedStatus;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonObject;
@@ -58,14 +57,10 @@ record SavedInstance(
     JsonObject encode() {
         JsonObject reports = new JsonObject();
         new TreeMap<>(checks)
-                .forEach((id, report) -> reports.put(
+                .forEach((id, last) -> reports.put(
                         id,
-                        new JsonObject()
-                                .put("status", report.status().text())
-                                .put("output", report.output())
-                                .put("atMs", report.atMs())));
-        JsonObject json =
-                new JsonObject().put("name", name).put("drained", drained).put("checks", reports);
+                        JsonObject.of("status", last.status().text(), "output", last.output(), "atMs", last.atMs())));
+        JsonObject json = JsonObject.of("name", name, "drained", drained, "checks", reports);
         if (teamMaintenance != null) {
             json.put("teamMaintenance", teamMaintenance);
         }
@@ -77,31 +72,23 @@ record SavedInstance(
                 : json.put("registrationUser", users.registration()).put("drainUser", users.drain());
     }
 
-    /** @throws RuntimeException if a field is missing or invalid */
-    static Map<String, SavedInstance> decodeAll(JsonObject json) {
-        Map<String, SavedInstance> instances = new HashMap<>();
-        json.fieldNames().forEach(key -> instances.put(key, decode(json.getJsonObject(key))));
-        return instances;
-    }
-
-    static SavedInstance decode(JsonObject json) {
+    static SavedInstance decode(JsonReader json) {
+        json.require("name", "drained", "checks");
         Map<String, ReportedStatus> checks = new HashMap<>();
-        JsonObject reports = json.getJsonObject("checks");
-        for (String id : reports.fieldNames()) {
-            JsonObject report = reports.getJsonObject(id);
-            Status status = Status.parse(report.getString("status"));
+        for (String id : json.object("checks").fieldNames()) {
+            JsonReader report = json.child("checks").child(id).require("atMs");
+            Status status = Status.parse(report.text("status"));
             if (!status.getsTraffic() && status != Status.CRITICAL) {
                 throw new InvalidServiceException("check " + id + " cannot be " + status.text());
             }
-            checks.put(
-                    id, new ReportedStatus(status, requireNonNull(report.getString("output")), report.getLong("atMs")));
+            checks.put(id, new ReportedStatus(status, report.text("output"), report.longNumber("atMs")));
         }
         return new SavedInstance(
-                requireNonNull(json.getString("name")),
-                json.getBoolean("drained"),
+                json.text("name"),
+                json.flag("drained"),
                 checks,
-                InstanceUsers.of(json.getString("registrationUser", ""), json.getString("drainUser", "")),
-                InstanceOverride.decode(json.getJsonObject("override", new JsonObject())),
-                json.getString("teamMaintenance"));
+                InstanceUsers.of(json.text("registrationUser"), json.text("drainUser")),
+                InstanceOverride.decode(json.object("override")),
+                json.textOrNull("teamMaintenance"));
     }
 }

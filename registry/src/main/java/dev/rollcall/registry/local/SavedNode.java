@@ -8,7 +8,6 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The part of {@link LocalNode} that outlasts a restart of the agent.
@@ -28,13 +27,8 @@ record SavedNode(List<CheckDefinition> checks, Map<String, ReportedStatus> repor
                                 checks.stream().map(DefinitionJson::encode).toList()));
     }
 
-    /** @throws RuntimeException if a field is missing or invalid */
-    static SavedNode decode(@Nullable JsonObject json) {
-        if (json == null) {
-            return NONE;
-        }
-        List<CheckDefinition> checks =
-                new JsonReader(json).require("definitions").objects("definitions", DefinitionJson::decodeCheck);
+    static SavedNode decode(JsonReader json) {
+        List<CheckDefinition> checks = json.require("definitions").objects("definitions", DefinitionJson::decodeCheck);
         return new SavedNode(
                 new NodeSettings("", Map.of(), checks).checks(),
                 SavedInstance.decode(json).checks());

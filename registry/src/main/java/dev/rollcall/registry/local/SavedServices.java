@@ -14,7 +14,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,16 +72,13 @@ record SavedServices(
             return json.put("maintenance", maintenance).put("instance", instance == null ? null : instance.encode());
         }
 
-        /** @throws RuntimeException if a field is missing or invalid */
-        static Change decode(JsonObject json) {
-            JsonObject service = json.getJsonObject("service");
-            JsonObject instance = json.getJsonObject("instance");
+        static Change decode(JsonReader json) {
             return new Change(
-                    Objects.requireNonNull(json.getString("key")),
-                    json.containsKey("service"),
-                    service == null ? null : DefinitionJson.decode(service),
-                    json.getString("maintenance"),
-                    instance == null ? null : SavedInstance.decode(instance));
+                    json.require("key").text("key"),
+                    json.has("service") || json.isNull("service"),
+                    json.has("service") ? DefinitionJson.decode(json.object("service")) : null,
+                    json.textOrNull("maintenance"),
+                    json.has("instance") ? SavedInstance.decode(json.child("instance")) : null);
         }
     }
 
@@ -162,21 +158,24 @@ record SavedServices(
     /** @throws InvalidServiceException if the text is damaged or has another version */
     static SavedServices decode(String text, Changes changes) throws IOException {
         try {
-            JsonObject json = new JsonObject(text);
-            Integer version = json.getInteger("version");
-            if (version == null || version != VERSION) {
+            JsonReader json = new JsonReader(new JsonObject(text));
+            int version = json.require("version").number("version");
+            if (version != VERSION) {
                 throw new InvalidServiceException("its version is " + version + ", this agent reads " + VERSION);
             }
+            Map<String, SavedInstance> instances = new HashMap<>();
+            for (String key : json.object("instances").fieldNames()) {
+                instances.put(key, SavedInstance.decode(json.child("instances").child(key)));
+            }
             return new SavedServices(
-                            new JsonReader(json).require("services").objects("services", DefinitionJson::decode),
-                            new JsonReader(json).textMap("maintenance"),
-                            json.getString("agentMaintenance"),
-                            SavedInstance.decodeAll(json.getJsonObject("instances", new JsonObject())),
-                            SavedNode.decode(json.getJsonObject("node")),
-                            Handover.Lease.decode(json.getJsonObject("handover")))
-                    .with(changes.after(json.getLong("id", 0L)));
-        } catch (DecodeException | ClassCastException | NullPointerException | IllegalArgumentException malformed) {
-            // JsonObject reports nulls and values of the wrong type with these exceptions.
+                            json.require("services").objects("services", DefinitionJson::decode),
+                            json.textMap("maintenance"),
+                            json.textOrNull("agentMaintenance"),
+                            instances,
+                            json.has("node") ? SavedNode.decode(json.child("node")) : SavedNode.NONE,
+                            json.has("handover") ? Handover.Lease.decode(json.child("handover")) : null)
+                    .with(changes.after(json.longNumber("id")));
+        } catch (DecodeException | IllegalArgumentException malformed) {
             throw new InvalidServiceException("it is not valid: " + malformed.getMessage());
         }
     }
