@@ -3,6 +3,7 @@ package dev.rollcall.agent.process.access;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.channel.GrpcClient;
@@ -34,7 +35,6 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -52,7 +52,6 @@ class NeighboursIT {
     private static final String WEB = "127.0.0.21";
     private static final String DATABASE = "127.0.0.22";
     private static final long PATIENCE_S = 180;
-    private static final Pattern NO_SPACE = Pattern.compile("no memory|is full|space exceeded|share of the store");
 
     /** Each response has the address of {@code web}. */
     private static final List<String> READS = List.of(
@@ -212,6 +211,10 @@ class NeighboursIT {
         voter.kill();
         voter.start();
         callers.awaitStatus(200, Who.LOCAL, voterPort, "GET /readyz");
+        // The restart is over when each agent has its connection and its first list.
+        for (int port : ports.subList(0, agents.size())) {
+            callers.awaitStatus(200, web, port, "GET /v1/health/service/web?consistent");
+        }
     }
 
     private void steps() {
@@ -332,19 +335,11 @@ class NeighboursIT {
         return send(web, port, "GET " + path);
     }
 
-    /** On a busy machine, an agent gives up a list or sends 503 after its own timeouts. Only a lack of space is not retried. */
     private String send(Who who, int port, String request) {
-        CompletableFuture<HttpResponse<String>> last = new CompletableFuture<>();
-        Await.until(
-                request + " is answered",
-                PATIENCE_S,
-                () -> callers.later(who, port, Callers.encoded(request), HttpResponse.BodyHandlers.ofString())
-                        .thenApply(response -> (response.statusCode() != 503
-                                        || NO_SPACE.matcher(response.body()).find())
-                                && last.complete(response))
-                        .exceptionally(disconnected -> false)
-                        .join());
-        HttpResponse<String> response = last.join();
+        HttpResponse<String> response = callers.later(
+                        who, port, Callers.encoded(request), HttpResponse.BodyHandlers.ofString())
+                .exceptionally(cut -> fail(request + " after " + neighbour.outcomes, cut))
+                .join();
         String body = response.body();
         assertEquals(200, response.statusCode(), () -> request + ": " + body + " after " + neighbour.outcomes);
         return body;
