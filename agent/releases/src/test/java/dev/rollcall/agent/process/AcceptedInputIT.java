@@ -7,8 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.agent.process.InputProbe.Outcome;
 import dev.rollcall.registry.fixture.Await;
 import java.io.IOException;
+import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Sends the same requests and command lines to each release and to this build. What succeeds there has to succeed here. */
 class AcceptedInputIT {
     private static final Path DATA = Release.CHECKOUT.resolve("agent/releases/src/test/resources/accepted");
+    private static final String TEST = "TEST ";
 
     @Test
     void acceptsWhatAReleaseAccepts(@TempDir Path directory) throws Exception {
@@ -34,6 +38,7 @@ class AcceptedInputIT {
         }
         Map<String, Outcome> current = outcomes(AgentProcess.currentJar(), directory.resolve("current"), steps);
         List<String> exceptions = exceptions();
+        exceptions.removeIf(line -> line.startsWith(TEST));
         List<String> problems = new ArrayList<>();
         for (String step : steps) {
             Outcome outcome = Objects.requireNonNull(current.get(step));
@@ -47,6 +52,16 @@ class AcceptedInputIT {
         }
         exceptions.forEach(step -> problems.add("this exception is not needed: " + step));
         assertTrue(problems.isEmpty(), () -> String.join("\n", problems));
+    }
+
+    @Test
+    void exceptionsNameTestsThatExist() throws IOException {
+        for (String line : exceptions()) {
+            if (line.startsWith(TEST)) {
+                String[] name = line.substring(TEST.length()).split("#", 2);
+                assertTrue(testSource(name[0]).contains("void " + name[1] + "("), line);
+            }
+        }
     }
 
     @Test
@@ -76,6 +91,28 @@ class AcceptedInputIT {
         try (InputProbe probe = new InputProbe(jar, Files.createDirectory(directory))) {
             return probe.takeAll(steps);
         }
+    }
+
+    /** Returns the sources of the test classes with this name. Skips the directories that a build changes. */
+    private static String testSource(String name) throws IOException {
+        StringBuilder source = new StringBuilder();
+        Files.walkFileTree(Release.CHECKOUT, new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
+                return directory.endsWith("target") || directory.endsWith(".git")
+                        ? FileVisitResult.SKIP_SUBTREE
+                        : FileVisitResult.CONTINUE;
+            }
+
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
+                if (file.endsWith(name + ".java")) {
+                    source.append(Files.readString(file));
+                }
+                return FileVisitResult.CONTINUE;
+            }
+        });
+        return source.toString();
     }
 
     private static List<String> steps() throws IOException {
