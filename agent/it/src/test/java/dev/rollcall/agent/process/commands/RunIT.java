@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.RunningCommand;
+import dev.rollcall.agent.process.SharedVoter;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -43,24 +43,17 @@ class RunIT {
     static Path directory;
 
     @SuppressWarnings("NullAway.Init")
-    private static AgentProcess agent;
-
-    @SuppressWarnings("NullAway.Init")
     private static ServerSocket port;
 
     @BeforeAll
     static void start() throws IOException {
         Program.assume("setsid");
         port = new ServerSocket(0, 1_000, InetAddress.getLoopbackAddress());
-        agent = AgentProcess.singleVoter("run", directory);
-        agent.start();
-        new AgentMonitor(agent.clientPort()).awaitReady();
     }
 
     @AfterAll
     static void stop() throws IOException {
-        if (agent != null) {
-            agent.close();
+        if (port != null) {
             port.close();
         }
     }
@@ -227,7 +220,7 @@ class RunIT {
     private static RunningCommand run(String agentOption, String service, String... words) throws IOException {
         List<String> line = new ArrayList<>(List.of(
                 "run",
-                agentOption + "=127.0.0.1:" + agent.clientPort(),
+                agentOption + "=127.0.0.1:" + SharedVoter.port(),
                 "--service=" + service,
                 "--service-address=127.0.0.1",
                 "--service-port=" + port.getLocalPort()));
@@ -244,11 +237,11 @@ class RunIT {
     }
 
     private static JsonObject get(String path) throws IOException, InterruptedException {
-        return new JsonObject(new AgentMonitor(agent.clientPort()).get(path).body());
+        return new JsonObject(new AgentMonitor(SharedVoter.port()).get(path).body());
     }
 
     private static void put(String path) throws IOException, InterruptedException {
-        HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + agent.clientPort() + path))
+        HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + SharedVoter.port() + path))
                 .PUT(HttpRequest.BodyPublishers.ofString(""))
                 .build();
         assertEquals(

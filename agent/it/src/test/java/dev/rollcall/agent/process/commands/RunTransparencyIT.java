@@ -8,6 +8,7 @@ import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.RunningCommand;
+import dev.rollcall.agent.process.SharedVoter;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonObject;
@@ -19,7 +20,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,25 +53,12 @@ class RunTransparencyIT {
     @SuppressWarnings("NullAway.Init")
     static Path directory;
 
-    @SuppressWarnings("NullAway.Init")
-    private static AgentProcess agent;
-
     private static int services;
     private final String service = "s" + ++services;
 
     @BeforeAll
     static void start() throws IOException {
         List.of("setsid", "bash", "python3").forEach(Program::assume);
-        agent = AgentProcess.singleVoter("run", directory);
-        agent.start();
-        new AgentMonitor(agent.clientPort()).awaitReady();
-    }
-
-    @AfterAll
-    static void stop() {
-        if (agent != null) {
-            agent.close();
-        }
     }
 
     @ParameterizedTest
@@ -145,7 +132,7 @@ class RunTransparencyIT {
         String script = "exec " + ENV + " \"$@\"";
         List<String> sidecar = List.of(
                 RunningCommand.launcher(),
-                "--join=127.0.0.1:" + agent.clientPort(),
+                "--join=127.0.0.1:" + SharedVoter.port(),
                 "--listen-client-urls=http://127.0.0.1:" + TestCluster.ports(1).get(0),
                 "--data-dir=sidecar",
                 "--enable-script-checks",
@@ -243,11 +230,11 @@ class RunTransparencyIT {
     }
 
     private static String endpoints() {
-        return "--endpoints=127.0.0.1:" + agent.clientPort();
+        return "--endpoints=127.0.0.1:" + SharedVoter.port();
     }
 
     private boolean isRegistered() throws IOException, InterruptedException {
-        String body = new AgentMonitor(agent.clientPort())
+        String body = new AgentMonitor(SharedVoter.port())
                 .get("/v1/services/" + service + "?all=true")
                 .body();
         return !new JsonObject(body).getJsonArray("instances").isEmpty();

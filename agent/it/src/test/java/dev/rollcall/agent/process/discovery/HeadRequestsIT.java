@@ -3,17 +3,15 @@ package dev.rollcall.agent.process.discovery;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.process.SharedVoter;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpVersion;
-import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 class HeadRequestsIT {
     private static final List<String> PATHS = List.of(
@@ -37,19 +35,18 @@ class HeadRequestsIT {
             "/v3/kv/range");
 
     @Test
-    void responsesOverHttp2HaveSameStatusAndNoBody(@TempDir Path directory) {
+    void responsesOverHttp2HaveSameStatusAndNoBody() {
         Vertx vertx = Vertx.vertx();
-        try (AgentProcess agent = AgentProcess.singleVoter("n1", directory)) {
-            agent.start();
-            AgentMonitor monitor = new AgentMonitor(agent.clientPort());
-            monitor.awaitReady();
+        try {
+            AgentMonitor monitor = new AgentMonitor(SharedVoter.port());
+
             Await.until("the table is loaded", () -> monitor.get("/v1/services").statusCode() == 200);
             HttpClient http1 = vertx.createHttpClient();
             HttpClient http2 = vertx.createHttpClient(new HttpClientOptions()
                     .setProtocolVersion(HttpVersion.HTTP_2)
                     .setHttp2ClearTextUpgrade(false));
             for (String path : PATHS) {
-                assertEquals(head(http1, agent.clientPort(), path), head(http2, agent.clientPort(), path), path);
+                assertEquals(head(http1, SharedVoter.port(), path), head(http2, SharedVoter.port(), path), path);
             }
         } finally {
             Await.value(vertx.close());

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.BackgroundClient;
+import dev.rollcall.agent.process.SharedVoter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
@@ -13,12 +13,11 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a running voter has every metric named in {@code docs/limits.md}. */
 class LimitsPageIT {
     @Test
-    void namedMetricsExist(@TempDir Path directory) throws Exception {
+    void namedMetricsExist() throws Exception {
         Matcher names = Pattern.compile("`((?:rollcall|etcd)_[a-z_]+)`")
                 .matcher(Files.readString(Path.of("../../docs/limits.md")));
         Set<String> missing = new TreeSet<>();
@@ -26,18 +25,16 @@ class LimitsPageIT {
             missing.add(names.group(1));
         }
         assertTrue(missing.size() > 20, missing::toString);
-        try (AgentProcess agent = AgentProcess.singleVoter("n1", directory)) {
-            agent.start();
-            AgentMonitor vitals = new AgentMonitor(agent.clientPort());
-            vitals.awaitReady();
-            try (BackgroundClient client = new BackgroundClient(agent.clientPort())) {
-                client.awaitRounds(1); // some metrics exist only after the first call
-            }
-            vitals.get("/metrics")
-                    .body()
-                    .lines()
-                    .forEach(line -> missing.remove(line.split("[ {]", 2)[0].replaceFirst("_(count|sum|bucket)$", "")));
+
+        AgentMonitor vitals = new AgentMonitor(SharedVoter.port());
+
+        try (BackgroundClient client = new BackgroundClient(SharedVoter.port())) {
+            client.awaitRounds(1); // some metrics exist only after the first call
         }
+        vitals.get("/metrics")
+                .body()
+                .lines()
+                .forEach(line -> missing.remove(line.split("[ {]", 2)[0].replaceFirst("_(count|sum|bucket)$", "")));
         assertEquals(Set.of(), missing);
     }
 }
