@@ -56,6 +56,9 @@ class OpenApiIT {
     private static final String REQUESTS = """
             POST /v1/external {'service':'web','id':'ext','address':'127.0.0.1','port':PORT,'zone':'a','tags':['t'],\
             'meta':{'k':'v'},'weight':5,'checks':[{'target':'tcp://127.0.0.1:PORT','interval':'1s','timeout':'1s'}]}
+            PUT /v1/services/web/instances/Own_1?scope=agent {'port':80,'tags':['blue'],'checks':[{'id':'c','ttl':'1h'}]}
+            PUT /v1/services/web/instances/Own_1/checks/c
+            PUT /v1/services/web/instances/Own_1/checks/c {'status':'warning','output':'slow'}
             GET /v1/external?service=web
             POST /v1/services/web/instances/ext/override?wait=true {'drain':true,'weight':7,'tags':['u'],'reason':'r','for':'1h'}
             POST /v1/services/web/instances/ext/override {'drain':false,'weight':null}
@@ -71,6 +74,7 @@ class OpenApiIT {
             GET /dns-query?dns=DNS_QUERY
             POST /dns-query DNS_MESSAGE
             DELETE /v1/services/web/instances/ext/override?reason=done
+            DELETE /v1/services/web/instances/Own_1
             DELETE /v1/external/web/ext
             POST /v1/agent/drain?wait=true {'service':'web'}
             GET /v1/agent

@@ -108,7 +108,7 @@ public enum Flag {
             Section.AGENT,
             "ZONE",
             "--service-zone",
-            "Zone of this agent, and the default zone of the services of its flags and files.",
+            "Zone of this agent, and the default zone of its services.",
             Trait.OURS),
     NODE_META(
             Section.AGENT,
