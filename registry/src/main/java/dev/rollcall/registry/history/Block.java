@@ -1,6 +1,8 @@
 package dev.rollcall.registry.history;
 
+import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.port.KeyValue.Range;
+import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -89,9 +91,11 @@ record Block(String service, long sequence, long timeMs, int events) {
         }
         try {
             for (Object element : new JsonArray(value)) {
-                events.add(HistoryEvent.decode((JsonObject) element));
+                if (element instanceof JsonObject event) {
+                    events.add(HistoryEvent.decode(event));
+                }
             }
-        } catch (RuntimeException foreign) {
+        } catch (DecodeException | InvalidServiceException | IllegalArgumentException foreign) {
             // The events before this one are complete.
         }
         return events;

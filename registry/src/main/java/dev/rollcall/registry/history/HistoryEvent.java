@@ -1,5 +1,6 @@
 package dev.rollcall.registry.history;
 
+import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.json.JsonObject;
 
@@ -40,27 +41,26 @@ public record HistoryEvent(long sequence, long timeMs, boolean late, int count, 
     }
 
     /** Decodes {@link #encode}. Throws a {@link RuntimeException} if the value is not an event. */
-    static HistoryEvent decode(JsonObject json) {
-        long timeMs = json.getLong("time");
+    static HistoryEvent decode(JsonObject encoded) {
+        JsonReader json = new JsonReader(encoded).require("time", "sequence", "revision", "service", "instance");
+        long timeMs = json.longNumber("time");
         return new HistoryEvent(
-                json.getLong("sequence"),
+                json.longNumber("sequence"),
                 timeMs,
-                json.getBoolean("late", false),
-                json.getInteger("count", 1),
-                json.getLong("until", timeMs),
+                json.flag("late"),
+                json.number("count", 1),
+                json.has("until") ? json.longNumber("until") : timeMs,
                 new InstanceChange(
-                        json.getLong("revision"),
-                        json.getString("service"),
-                        json.getString("instance"),
-                        json.getString("address", ""),
-                        json.getBoolean("confirmed", false)
-                                ? EventType.CONFIRMED
-                                : EventType.parse(json.getString("event")),
-                        Status.parse(json.getString("status")),
-                        json.getString("agent", ""),
-                        json.getString("reason", ""),
-                        json.getString("user", ""),
-                        json.getString("name", ""),
-                        json.getString("registeredId", "")));
+                        json.longNumber("revision"),
+                        json.text("service"),
+                        json.text("instance"),
+                        json.text("address"),
+                        json.flag("confirmed") ? EventType.CONFIRMED : EventType.parse(json.text("event")),
+                        Status.parse(json.text("status")),
+                        json.text("agent"),
+                        json.text("reason"),
+                        json.text("user"),
+                        json.text("name"),
+                        json.text("registeredId")));
     }
 }
