@@ -47,8 +47,8 @@ final class Agent {
     Agent(World world, Host host) {
         this.world = world;
         this.host = host;
-        ListInvariants invariants = new ListInvariants(world, host.name);
-        process = new SimulatedProcess(world.events, world.random.split(), () -> invariants.check(table()));
+        ListInvariants invariants = new ListInvariants(world, this);
+        process = new SimulatedProcess(world.events, world.random.split(), invariants::check);
         link = new StoreLink(world.events, world.random.split(), world.store, process, host::writing);
         EventLoopExecutor loop = new EventLoopExecutor(world.vertx, process);
         KeyValue store = link.keyValue();
@@ -73,10 +73,6 @@ final class Agent {
         history.whileRecorder(checker::start, checker::stop);
         history.whileRecorder(elected -> agents.start(), agents::stop);
         presence = new Presence(services, table, new Presence.Self("", "", "", () -> "client"));
-    }
-
-    private EndpointTable table() {
-        return table;
     }
 
     void start() {

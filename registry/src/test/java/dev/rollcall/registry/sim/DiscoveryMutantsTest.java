@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import dev.rollcall.raft.mutant.Mutant;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -15,6 +17,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** The simulator has to detect each defect in {@code src/test/mutants}. */
 class DiscoveryMutantsTest {
+    private static final Set<Long> CHECKED_SEEDS = new HashSet<>();
+
     static Stream<Named<Mutant>> mutants() throws IOException {
         return Mutant.all().stream().map(mutant -> Named.of(mutant.name(), mutant));
     }
@@ -28,7 +32,9 @@ class DiscoveryMutantsTest {
                 .filter(candidate -> fails(simulator, candidate))
                 .findFirst()
                 .orElseThrow(() -> new AssertionError("not detected: " + mutant.what()));
-        assertDoesNotThrow(() -> SeedRun.run(seed), "the unmodified code must pass the same seed");
+        if (CHECKED_SEEDS.add(seed)) {
+            assertDoesNotThrow(() -> SeedRun.run(seed), "the unmodified code must pass the same seed");
+        }
     }
 
     private static boolean fails(LongConsumer simulator, long seed) {

@@ -25,12 +25,12 @@ final class Drills {
         this.world = world;
     }
 
-    /** Returns two of the drills. The cluster has to converge before each. */
-    List<Runnable> choose() {
+    /** Returns the drills. The cluster has to converge before each. */
+    List<Runnable> shuffled() {
         List<Runnable> all =
                 new ArrayList<>(List.of(this::reload, this::handOver, this::replaceChecker, this::fillStore));
         Collections.shuffle(all, new Random(world.random.nextLong()));
-        return all.subList(0, 2);
+        return all;
     }
 
     private void reload() {

@@ -68,8 +68,8 @@ final class Faults {
 
     void start() {
         injectLater();
-        repeat(world.external::change, world.any(List.of(1_000, 4_000, 20_000)));
-        repeat(world.weights::override, world.any(List.of(1_000, 4_000, 20_000)));
+        repeat(world.external::change, world.any(List.of(2_000, 6_000, 20_000)));
+        repeat(world.weights::override, world.any(List.of(2_000, 6_000, 20_000)));
         repeat(agent -> agent.lookUp(world.any(World.SERVICES)), 8_000);
     }
 

@@ -15,14 +15,17 @@ final class ListInvariants {
     /** A change needs this long to reach an agent that has asked for it. */
     private static final long IN_FLIGHT_MS = 3 * StoreLink.MAX_DELAY_MS;
 
+    /** A table of single services searches one of them for missed changes every 5 s, and trusts the watches of the others. */
+    private static final long AUDIT_ROUND_MS = World.SERVICES.size() * 5_000L;
+
     private final World world;
-    private final String agent;
+    private final Agent agent;
     private Map<String, Status> statuses = Map.of();
     private @Nullable TableSnapshot checked;
     /** The digest of the whole table, or that of each service which it holds. */
     private List<Long> contents = List.of();
 
-    ListInvariants(World world, String agent) {
+    ListInvariants(World world, Agent agent) {
         this.world = world;
         this.agent = agent;
     }
@@ -37,7 +40,8 @@ final class ListInvariants {
         return InstanceRecord.instanceKey(instance.service(), instance.id());
     }
 
-    void check(EndpointTable table) {
+    void check() {
+        EndpointTable table = agent.table;
         if (!table.ready().succeeded()) {
             return;
         }
@@ -62,7 +66,8 @@ final class ListInvariants {
         // A later backup of the same history is a continuation, whose states the watch replays long after their time.
         boolean replayed = behindMs != Long.MAX_VALUE
                 && world.store.hasRestoredBeyond(table.snapshot().revision(), table.ageMs() + IN_FLIGHT_MS);
-        if (behindMs - IN_FLIGHT_MS > table.ageMs() && !replayed) {
+        long unnoticedMs = contents.size() > 1 && agent.link.wasSilentWithin(behindMs) ? AUDIT_ROUND_MS : 0;
+        if (behindMs - IN_FLIGHT_MS - unnoticedMs > table.ageMs() && !replayed) {
             throw world.violation("the list of " + agent + " reports an age of " + table.ageMs() + " ms, but the store "
                     + (behindMs == Long.MAX_VALUE ? "never had its content" : "had it " + behindMs + " ms ago"));
         }

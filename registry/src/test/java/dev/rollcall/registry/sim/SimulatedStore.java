@@ -37,6 +37,7 @@ final class SimulatedStore {
     private SortedMap<String, Instance> instances = new TreeMap<>();
     private Set<Long> digests = digests(List.of());
     private long observedRevision;
+    private long changedMs;
     private boolean down;
     private long restoredMs;
     /** The revision of the last restored backup. */
@@ -59,7 +60,8 @@ final class SimulatedStore {
                                     instance.id(),
                                     instance.hostPort(),
                                     instance.status().text(),
-                                    instance.agent().toString())
+                                    instance.agent().id(),
+                                    Long.toString(instance.agent().epoch()))
                             .hashCode();
                     return hash * hash * 0x9E3779B97F4A7C15L + hash;
                 })
@@ -109,6 +111,10 @@ final class SimulatedStore {
         return instance != null && instance.isEndpoint();
     }
 
+    long msSinceChange() {
+        return events.nowMs() - changedMs;
+    }
+
     boolean isDown() {
         return down;
     }
@@ -154,6 +160,10 @@ final class SimulatedStore {
                 instances.put(pair.key(), instance);
             }
         }
+        if (decoded.keySet().equals(before.keySet())) {
+            return;
+        }
+        changedMs = events.nowMs();
         digests.forEach(digest -> contentEndedMs.put(digest, events.nowMs()));
         digests = digests(instances.values());
         observers.forEach(Runnable::run);

@@ -53,7 +53,7 @@ final class Simulation {
             settle();
             world.events.run(CONVERGENCE_MS - LOOKUP_MS);
             checkConverged();
-            for (Runnable drill : new Drills(world).choose()) {
+            for (Runnable drill : new Drills(world).shuffled()) {
                 drill.run();
                 checkConverged();
             }
@@ -85,6 +85,10 @@ final class Simulation {
     private void checkConverged() {
         world.hosts.forEach(host -> World.SERVICES.forEach(Objects.requireNonNull(host.agent)::lookUp));
         world.events.run(LOOKUP_MS);
+        // A status also changes without a fault, when a check has been starting for too long.
+        for (int waits = 0; waits < 5 && world.store.msSinceChange() <= StoreLink.MAX_DELAY_MS; waits++) {
+            world.events.run(StoreLink.MAX_DELAY_MS + 1);
+        }
         world.hosts.forEach(this::checkConverged);
         world.external.checkConverged();
         world.weights.checkConverged();

@@ -34,6 +34,7 @@ final class StoreLink {
     private final Consumer<Put> onPut;
     private final List<LinkedWatch> watches = new ArrayList<>();
     private final List<LinkedWatch> silenced = new ArrayList<>();
+    private long silentUntilMs = -1;
     private boolean cut;
     private boolean losingResponses;
 
@@ -77,6 +78,10 @@ final class StoreLink {
     /** The open watches deliver nothing more, and end after a time. */
     void silenceWatches(long endMs) {
         List.copyOf(watches).forEach(watch -> watch.silence(endMs));
+    }
+
+    boolean wasSilentWithin(long lastMs) {
+        return silentUntilMs >= events.nowMs() - lastMs;
     }
 
     /** Ends the watches that are silent. */
@@ -167,6 +172,7 @@ final class StoreLink {
         void silence(long endMs) {
             if (!silent) {
                 silent = true;
+                silentUntilMs = Math.max(silentUntilMs, events.nowMs() + endMs);
                 release();
                 silenced.add(this);
                 send(endMs, this::end);
