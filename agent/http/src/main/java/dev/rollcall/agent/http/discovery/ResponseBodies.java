@@ -213,11 +213,9 @@ final class ResponseBodies {
     static JsonObject drained(List<LocalService> services) {
         JsonArray array = new JsonArray();
         for (LocalService service : services) {
-            array.add(new JsonObject()
-                    .put("service", service.instance().service())
-                    .put("id", service.instance().id())
-                    .put("status", service.instance().status().text())
-                    .put("state", service.state().text()));
+            JsonObject entry = InstanceRecord.publicView(service.instance());
+            entry.fieldNames().retainAll(List.of("service", "id", "name", "registeredId", "status"));
+            array.add(entry.put("state", service.state().text()));
         }
         return new JsonObject().put("services", array);
     }

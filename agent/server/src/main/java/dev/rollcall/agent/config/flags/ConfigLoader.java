@@ -17,7 +17,6 @@ import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.agent.member.api.MemberConfig.AutoCompaction;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.net.heap.HeapShares;
-import dev.rollcall.net.text.HostNames;
 import dev.rollcall.net.text.Labels;
 import dev.rollcall.net.text.TextFile;
 import dev.rollcall.registry.local.NodeSettings;
@@ -237,8 +236,9 @@ public final class ConfigLoader {
     private static Set<String> serviceNames(String text) throws ConfigException {
         List<String> names = Values.list(text);
         for (String name : names) {
-            if (!name.matches("[A-Za-z0-9][\\w.-]*")) {
-                throw new ConfigException(HostNames.noLabel("service name", name));
+            if (!Labels.isName(name)) {
+                throw new ConfigException(
+                        "service name '" + name + "' is not valid: use letters, digits and _ . : @ -");
             }
         }
         return Set.copyOf(names.stream().map(Labels::of).toList());
