@@ -205,7 +205,6 @@ final class Discovery {
                 registry,
                 operations.registrar(),
                 operations.external(),
-                operations.externalNodes(),
                 operations.nodes(),
                 catalog,
                 new AgentInfo(

@@ -7,6 +7,7 @@ import dev.rollcall.agent.config.ConfiguredRole;
 import dev.rollcall.agent.http.discovery.AgentListRoutes;
 import dev.rollcall.agent.http.discovery.InstanceRoutes;
 import dev.rollcall.agent.metrics.Metrics;
+import dev.rollcall.agent.registration.ExternalRegistrar;
 import dev.rollcall.agent.registration.Registrar;
 import dev.rollcall.net.heap.HeapPool;
 import dev.rollcall.net.heap.HeapPool.Part;
@@ -44,8 +45,7 @@ final class RemoteOperations {
     private final AgentRole role;
     private final History history;
     private final KeyValue reader;
-    private final ExternalServices external;
-    private final ExternalNodes externalNodes;
+    private final ExternalRegistrar external;
     private final NodeList nodes;
     private final LocalNode node;
     private final Presence presence;
@@ -79,15 +79,15 @@ final class RemoteOperations {
         EventLoopExecutor loop = new EventLoopExecutor(vertx);
         EndpointTable table = registry.table();
         long maxBytes = HeapShares.ofThisProcess().agentListBytes();
-        this.external = new ExternalServices(loop, reader, table);
-        ExternalChecker checker = new ExternalChecker(registry.services(), external);
+        ExternalServices definitions = new ExternalServices(loop, reader, table);
+        ExternalChecker checker = new ExternalChecker(registry.services(), definitions);
         VanishedAgents agents = new VanishedAgents(loop, stores.own(), maxBytes);
         HeapPool pool = HeapPool.ofThisProcess();
         pool.add(Part.EXTERNAL_SERVICES, checker::heapBytes);
         pool.add(Part.AGENTS, agents::heapBytes);
         history.preferMembers(role::holdsStore, this::membersAreAgents);
         // A full store can cost external instances their records, which only an elected agent writes again.
-        history.electAlsoIf(external::exist);
+        history.electAlsoIf(definitions::exist);
         history.whileRecorder(checker::start, checker::stop);
         history.whileRecorder(elected -> agents.start(), agents::stop);
         AgentConfig.Credentials user = config.auth().agent();
@@ -104,15 +104,16 @@ final class RemoteOperations {
                 new InstanceRequests(loop, reader, registry.services(), table),
                 config.identity().agentId(),
                 config.discovery().zone());
-        this.instanceRoutes = new InstanceRoutes(registrar, external, gate);
         Supplier<Future<JsonArray>> members = () -> membersAreAgents()
                 .compose(yes -> yes ? stores.members().get() : Future.succeededFuture(new JsonArray()));
         this.agentRoutes = new AgentListRoutes(
                 new AgentList(reader, loop::currentTimeMillis, maxBytes), presence, members, table::isOutdated, gate);
-        this.externalNodes = new ExternalNodes(loop, reader, external);
         this.node = registry.services().node();
         this.nodes =
                 new NodeList(loop, reader, new ServerList(members, loop::nanoTime), self, table::isOutdated, maxBytes);
+        this.external =
+                new ExternalRegistrar(registrar, definitions, new ExternalNodes(loop, reader, definitions), nodes);
+        this.instanceRoutes = new InstanceRoutes(registrar, external, gate);
         metrics.gauge(
                 "rollcall_agents_alive",
                 "Agents that renew their lease; 0 unless this agent records the history.",
@@ -135,12 +136,8 @@ final class RemoteOperations {
                 : reader.sample(none, 0).map(sample -> sample.storeId() != 0);
     }
 
-    ExternalServices external() {
+    ExternalRegistrar external() {
         return external;
-    }
-
-    ExternalNodes externalNodes() {
-        return externalNodes;
     }
 
     Registrar registrar() {

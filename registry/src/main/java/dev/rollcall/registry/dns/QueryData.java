@@ -4,6 +4,7 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,12 +46,12 @@ final class QueryData {
 
     Lookup.Found service(String name) {
         Lookup.Found found = read("", name, lookup);
-        return name.equals(SERVERS) && found.view().instances().isEmpty()
-                ? new Lookup.Found(
-                        ServiceView.of(name, 0, read("servers ", "", none -> catalog.servers())),
-                        found.version(),
-                        false)
-                : found;
+        if (!name.equals(SERVERS)) {
+            return found;
+        }
+        List<Instance> all = new ArrayList<>(read("servers ", "", none -> catalog.servers()));
+        all.addAll(found.view().instances());
+        return new Lookup.Found(ServiceView.of(name, 0, all), found.version(), found.incomplete());
     }
 
     List<Instance> node(String name) {

@@ -72,10 +72,8 @@ public class ExternalNodes {
     }
 
     private Future<Void> requireRoom() {
-        KeyValue.Range all =
-                new KeyValue.Range(ExternalNode.PREFIX, ExternalNode.PREFIX + Character.MAX_VALUE, 1, true, 0, false);
-        return loop.withTimeout(CALL_TIMEOUT_MS, store.sample(all, 0))
-                .compose(sample -> sample.keys() < ExternalNode.MAX
+        return loop.call(() -> services.count(ExternalNode.PREFIX))
+                .compose(keys -> keys < ExternalNode.MAX
                         ? Future.succeededFuture()
                         : Future.failedFuture(new RequestFailedException(
                                 Kind.CONFLICT,
@@ -100,7 +98,7 @@ public class ExternalNodes {
     /** Any user can put a service on the node. One that cannot be changed must not hold back the others. */
     private Future<Void> copy(ExternalNode node, Function<String, StoreWriter> writers) {
         UnaryOperator<ExternalService> moved = one -> one.on(node.address(), node.state());
-        return services.matching(one -> one.node().equalsIgnoreCase(node.name()) && !one.equals(moved.apply(one)))
+        return services.matching(one -> one.isOn(node.name()) && !one.equals(moved.apply(one)))
                 .compose(outdated -> {
                     List<Future<?>> changes = new ArrayList<>();
                     Future<?> last = Future.succeededFuture();

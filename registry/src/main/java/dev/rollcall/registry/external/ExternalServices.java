@@ -1,10 +1,13 @@
 package dev.rollcall.registry.external;
 
+import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.local.ExternalService;
+import dev.rollcall.registry.local.InstanceRequests;
 import dev.rollcall.registry.local.RequestFailedException;
 import dev.rollcall.registry.local.RequestFailedException.Kind;
 import dev.rollcall.registry.local.StoreWriter;
 import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
@@ -13,6 +16,7 @@ import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.KeyBudget;
+import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.CompareAndRetry;
@@ -52,8 +56,6 @@ public class ExternalServices {
     private static final long CALL_TIMEOUT_MS = 5_000;
     private static final long TABLE_TIMEOUT_MS = 2_000;
     private static final int ATTEMPTS = 10;
-    private static final KeyValue.Range FIRST_KEY =
-            new KeyValue.Range(ExternalService.PREFIX, ExternalService.PREFIX + Character.MAX_VALUE, 1, true, 0, false);
 
     private final EventLoopExecutor loop;
     private final KeyValue store;
@@ -67,7 +69,14 @@ public class ExternalServices {
     }
 
     /** What a list says about a definition, which can be large. */
-    public record Entry(String service, String id, String address, int port, String node) {}
+    public record Entry(String service, String id, String address, int port, String node, ServiceAttributes names) {
+        static Entry of(ExternalService one) {
+            ServiceDefinition given = one.definition();
+            ServiceAttributes all = given.attributes();
+            ServiceAttributes names = ServiceAttributes.NONE.withNames(all.name(), all.id());
+            return new Entry(one.service(), one.id(), String.valueOf(given.address()), given.port(), one.node(), names);
+        }
+    }
 
     /** The keys of one instance, as they were read together. */
     private record Stored(
@@ -94,30 +103,27 @@ public class ExternalServices {
 
     /** Returns the valid definitions that match, up to twice {@link ExternalService#MAX}, because some may be unchecked. */
     public Future<List<Entry>> matching(Predicate<ExternalService> wanted) {
-        return list("", wanted);
+        return list(key -> true, wanted);
     }
 
-    /** Returns the definitions with an id, in all services. */
-    public Future<List<Entry>> havingId(String id) {
-        return list("/" + id, one -> true);
+    /** Returns the definitions with a registered id on a node, in all services. Upper and lower case are the same. */
+    public Future<List<Entry>> havingId(String node, String id) {
+        // The hash at the end of a label depends on the spelling of the node.
+        String stem = "/" + Labels.ofInstance(id, node).replaceFirst("[^-]+$", "");
+        String own = "/" + Labels.of(id);
+        return list(
+                key -> key.contains(stem) || key.endsWith(own),
+                one -> one.isOn(node) && one.definition().registeredId().equalsIgnoreCase(id));
     }
 
-    private Future<List<Entry>> list(String keySuffix, Predicate<ExternalService> wanted) {
+    private Future<List<Entry>> list(Predicate<String> keys, Predicate<ExternalService> wanted) {
         Map<String, Entry> found = new TreeMap<>();
         KeyBudget budget = new KeyBudget(Long.MAX_VALUE, 2 * ExternalService.MAX);
-        return scan(keySuffix, one -> {
+        return scan(ExternalService.PREFIX, keys, one -> {
                     if (wanted.test(one)) {
-                        ServiceDefinition definition = one.definition();
-                        String key = ExternalService.key(one.service(), one.id());
-                        found.put(
-                                key,
-                                new Entry(
-                                        one.service(),
-                                        one.id(),
-                                        String.valueOf(definition.address()),
-                                        definition.port(),
-                                        one.node()));
-                        budget.put(key, 0).forEach(found::remove);
+
+                        found.put(one.key(), Entry.of(one));
+                        budget.put(one.key(), 0).forEach(found::remove);
                     }
                 })
                 .map(scanned -> List.copyOf(found.values()));
@@ -125,8 +131,12 @@ public class ExternalServices {
 
     /** Whether there is any definition. */
     public Future<Boolean> exist() {
-        return loop.call(() ->
-                loop.withTimeout(CALL_TIMEOUT_MS, store.sample(FIRST_KEY, 0)).map(sample -> sample.keys() > 0));
+        return loop.call(() -> count(ExternalService.PREFIX).map(keys -> keys > 0));
+    }
+
+    Future<Long> count(String prefix) {
+        KeyValue.Range all = new KeyValue.Range(prefix, prefix + Character.MAX_VALUE, 1, true, 0, false);
+        return loop.withTimeout(CALL_TIMEOUT_MS, store.sample(all, 0)).map(KeyValue.Sample::keys);
     }
 
     /** Returns a definition, if there is a valid one. */
@@ -134,10 +144,11 @@ public class ExternalServices {
         return loop.call(() -> read(service, id).map(stored -> Optional.ofNullable(decodeOrNull(stored.definition()))));
     }
 
-    private Future<KeyValue.Scan> scan(String keySuffix, Consumer<ExternalService> valid) {
-        return loop.call(() -> loop.withTimeout(CALL_TIMEOUT_MS, store.scan(ExternalService.PREFIX, false, page -> {
+    /** Passes on the valid definitions below a prefix. Only those with a matching key are decoded. */
+    public Future<KeyValue.Scan> scan(String prefix, Predicate<String> keys, Consumer<ExternalService> valid) {
+        return loop.call(() -> loop.withTimeout(CALL_TIMEOUT_MS, store.scan(prefix, false, page -> {
             for (Pair pair : page) {
-                ExternalService one = pair.key().endsWith(keySuffix) ? decodeOrNull(pair) : null;
+                ExternalService one = keys.test(pair.key()) ? decodeOrNull(pair) : null;
                 if (one != null) {
                     valid.accept(one);
                 }
@@ -195,7 +206,7 @@ public class ExternalServices {
             return Future.succeededFuture(earlier);
         }
         Instance instance = external.instanceAfter(earlier);
-        List<Op> writes = writesOf(instance);
+        List<Op> writes = writesOf(stored, instance);
         writes.add(new Put(ExternalService.key(stored.service(), stored.id()), value, 0));
         // A change that ends the traffic is never refused.
         boolean grows = before == null || (instance.isEndpoint() && external.heapBytes() > before.heapBytes());
@@ -223,18 +234,17 @@ public class ExternalServices {
                         ? Long.MAX_VALUE
                         : Math.max(0, Long.parseLong(read.found().get(0).value())))
                 .otherwise(Long.MAX_VALUE);
-        return loop.withTimeout(CALL_TIMEOUT_MS, store.sample(FIRST_KEY, 0))
-                .compose(sample ->
-                        limit.compose(maxBytes -> sample.keys() < ExternalService.MAX && maxBytes == Long.MAX_VALUE
-                                ? Future.succeededFuture()
-                                : requireShare(added, maxBytes)));
+        return count(ExternalService.PREFIX)
+                .compose(keys -> limit.compose(maxBytes -> keys < ExternalService.MAX && maxBytes == Long.MAX_VALUE
+                        ? Future.succeededFuture()
+                        : requireShare(added, maxBytes)));
     }
 
     /** Fails if the checker would leave out this definition, rather than one of a larger service. */
     private Future<Void> requireShare(ExternalService added, long maxBytes) {
         KeyBudget budget = new KeyBudget(maxBytes, ExternalService.MAX);
-        String key = ExternalService.key(added.service(), added.id());
-        return scan("", one -> budget.put(ExternalService.key(one.service(), one.id()), one.heapBytes()))
+        String key = added.key();
+        return scan(ExternalService.PREFIX, all -> true, one -> budget.put(one.key(), one.heapBytes()))
                 .map(scanned -> {
                     if (budget.put(key, added.heapBytes()).contains(key)) {
                         throw new InvalidServiceException((budget.bytes() + added.heapBytes() > maxBytes
@@ -247,13 +257,14 @@ public class ExternalServices {
                 });
     }
 
-    private static List<Op> writesOf(Instance instance) {
+    private static List<Op> writesOf(Stored stored, Instance instance) {
+        String record = InstanceRecord.encode(instance).encode();
+        if (stored.record() != null) {
+            record = InstanceRequests.keepRequest(stored.record().value(), record);
+        }
         String endpoint = InstanceRecord.endpointKey(instance.service(), instance.id());
         return new ArrayList<>(List.of(
-                new Put(
-                        InstanceRecord.instanceKey(instance.service(), instance.id()),
-                        InstanceRecord.encode(instance).encode(),
-                        0),
+                new Put(InstanceRecord.instanceKey(instance.service(), instance.id()), record, 0),
                 instance.isEndpoint() && instance.port() != 0
                         ? new Put(
                                 endpoint,
@@ -278,22 +289,25 @@ public class ExternalServices {
                                     + ": 'rollcall instances' lists the ids");
                 }
             }
-            List<Op> writes = drain(stored.instance(), user);
+            List<Op> writes = drain(stored, user);
             writes.add(new Delete(ExternalService.key(service, id)));
             return writeOrDelete(stored, writes, writer).compose(revision -> removeRecord(service, id, writer));
         });
     }
 
     /** An instance that vanishes while it has traffic counts as lost, in the history and for the protection of its service. */
-    private static List<Op> drain(@Nullable Instance instance, String user) {
+    private static List<Op> drain(Stored stored, String user) {
+        Instance instance = stored.instance();
         if (instance == null || !instance.details().external()) {
             return new ArrayList<>();
         }
         InstanceDetails details = instance.details();
-        return writesOf(instance.withStatus(Status.DRAINING)
-                .withDetails(details.withReason("deregistration requested")
-                        .withUsers(InstanceUsers.of(details.users().registration(), user))
-                        .withOverride(InstanceOverride.NONE)));
+        return writesOf(
+                stored,
+                instance.withStatus(Status.DRAINING)
+                        .withDetails(details.withReason("deregistration requested")
+                                .withUsers(InstanceUsers.of(details.users().registration(), user))
+                                .withOverride(InstanceOverride.NONE)));
     }
 
     /** Returns the external instances that this agent's table holds. */
@@ -320,7 +334,7 @@ public class ExternalServices {
                     || instance.equals(unchecked(instance))) {
                 return Future.succeededFuture();
             }
-            return write(stored, writesOf(unchecked(instance)), writer).mapEmpty();
+            return write(stored, writesOf(stored, unchecked(instance)), writer).mapEmpty();
         });
     }
 
@@ -328,11 +342,7 @@ public class ExternalServices {
     private static Instance unchecked(Instance instance) {
         InstanceDetails details = instance.details();
         List<CheckSummary> checks = details.checks().stream()
-                .map(check -> check.status() == Status.PASSING
-                                && !check.type()
-                                        .equals(ExternalService.FIXED_STATUS
-                                                .type()
-                                                .text())
+                .map(check -> check.status() == Status.PASSING && !check.type().equals(CheckAction.Type.TTL.text())
                         ? new CheckSummary(check.id(), check.name(), check.type(), Status.WARNING, "")
                         : check)
                 .toList();
@@ -351,7 +361,7 @@ public class ExternalServices {
             }
             boolean drained = instance.status() == Status.DRAINING;
             List<Op> writes =
-                    drained ? List.of(new Delete(InstanceRecord.instanceKey(service, id))) : drain(instance, "");
+                    drained ? List.of(new Delete(InstanceRecord.instanceKey(service, id))) : drain(stored, "");
             return writeOrDelete(stored, writes, writer)
                     .compose(revision -> drained ? shown(service, revision) : CompareAndRetry.conflict());
         });

@@ -92,9 +92,9 @@ public record ExternalService(
         this(definition, node, nodeAddress, user, NodeState.NONE);
     }
 
-    /** Returns the service after a change of its node. One at the address of the node moves with it. */
+    /** Returns the service after a change of its node. An inherited address moves with it. */
     public ExternalService on(String address, NodeState state) {
-        boolean moves = !address.isEmpty() && nodeAddress.equals(definition.address());
+        boolean moves = !address.isEmpty() && definition.attributes().addressInherited();
         return new ExternalService(moves ? definition.withAddress(address) : definition, node, address, user, state);
     }
 
@@ -153,6 +153,14 @@ public record ExternalService(
         return definition.heapBytes() + 4 * Footprint.of(nodeState.encode());
     }
 
+    public boolean isOn(String name) {
+        return node.equalsIgnoreCase(name);
+    }
+
+    public String key() {
+        return key(service(), id());
+    }
+
     public static String key(String service, String id) {
         return PREFIX + service + "/" + id;
     }
@@ -160,6 +168,7 @@ public record ExternalService(
     /** @throws InvalidServiceException if the definition is too large */
     public String encode() {
         return requireSize(DefinitionJson.encode(definition)
+                .put("addressInherited", definition.attributes().addressInherited())
                 .put("node", node)
                 .put("nodeAddress", nodeAddress)
                 .put("user", user)
@@ -179,13 +188,17 @@ public record ExternalService(
     public static ExternalService decode(KeyValue.Pair pair) {
         JsonObject encoded = JsonReader.parseObject("it", requireSize(pair.value()));
         JsonReader json = new JsonReader(encoded);
+        if (!json.has("addressInherited")) {
+            // In 0.2.0, each service at the address of its node moves with it.
+            encoded.put("addressInherited", json.text("nodeAddress").equals(json.text("address")));
+        }
         ExternalService decoded = new ExternalService(
                 DefinitionJson.decode(encoded),
                 json.text("node"),
                 json.text("nodeAddress"),
                 json.text("user"),
                 NodeState.decode(json.text("nodeState")));
-        if (!pair.key().equals(key(decoded.service(), decoded.id()))) {
+        if (!pair.key().equals(decoded.key())) {
             throw new InvalidServiceException("it does not match its key");
         }
         return decoded;
@@ -203,15 +216,13 @@ public record ExternalService(
             Optional<CheckSummary> known = earlier.checks().stream()
                     .filter(summary -> summary.id().equals(check.id()))
                     .findFirst();
+            boolean fixed = check.action().equals(FIXED_STATUS);
             Status status = check.initialStatus();
-            if (!check.action().equals(FIXED_STATUS)) {
-                status = known.map(CheckSummary::status)
-                        .orElse(
-                                stored != null && stored.isEndpoint() && status == Status.STARTING
-                                        ? Status.PASSING
-                                        : status);
+            if (!fixed) {
+                boolean keepsTraffic = stored != null && stored.isEndpoint() && status == Status.STARTING;
+                status = known.map(CheckSummary::status).orElse(keepsTraffic ? Status.PASSING : status);
             }
-            String output = check.action().equals(FIXED_STATUS)
+            String output = fixed
                     ? new CheckResult(CheckResult.Outcome.PASS, check.notes()).summary()
                     : known.map(CheckSummary::output).orElse("");
             checks.add(new CheckSummary(

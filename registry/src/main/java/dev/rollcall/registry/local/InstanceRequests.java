@@ -79,6 +79,12 @@ public final class InstanceRequests {
                 }));
     }
 
+    /** Returns a new record with the request of the one that it replaces, so that the owner still receives that. */
+    public static String keepRequest(String replaced, String record) {
+        InstanceRequest open = InstanceRequest.in(replaced);
+        return open == null ? record : open.addTo(record);
+    }
+
     private record Applied(Instance instance, long drainDelayMs) {}
 
     /** @param record with the reply, or after the change */

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.consul;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.storage.api.KeyValue;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
@@ -23,9 +24,6 @@ import org.jspecify.annotations.Nullable;
  * @param lockDelayLease id of the lease that ends a lock-delay later; 0 if the session has none
  */
 public record Session(String id, long lease, long createIndex, JsonObject definition, long lockDelayLease) {
-    /** The check that passes while the agent of a node runs. */
-    static final String AGENT_CHECK = "serfHealth";
-
     private static final String LOCK_DELAY_LEASE = "LockDelayLease";
 
     /** Names the agent that renews a session without a TTL, if that is not the agent of its node. */
@@ -79,7 +77,7 @@ public record Session(String id, long lease, long createIndex, JsonObject defini
     }
 
     boolean hasAgentCheck() {
-        return checks().anyMatch(AGENT_CHECK::equalsIgnoreCase);
+        return checks().anyMatch(NodeState.AGENT_CHECK::equalsIgnoreCase);
     }
 
     /** Whether the end of the session deletes the keys that it has locked, instead of unlocking them. */
@@ -94,7 +92,8 @@ public record Session(String id, long lease, long createIndex, JsonObject defini
 
     /** Returns the ids of the checks of services and of the node whose failure ends the session. */
     List<String> serviceChecks() {
-        return checks().filter(id -> !id.equalsIgnoreCase(AGENT_CHECK)).toList();
+        return checks().filter(id -> !id.equalsIgnoreCase(NodeState.AGENT_CHECK))
+                .toList();
     }
 
     /** As in Consul, it does not matter which of the three lists has a check. */

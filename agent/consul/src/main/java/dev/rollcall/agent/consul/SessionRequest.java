@@ -1,6 +1,7 @@
 package dev.rollcall.agent.consul;
 
 import dev.rollcall.agent.base.GoDuration;
+import dev.rollcall.registry.model.NodeState;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
@@ -73,7 +74,7 @@ record SessionRequest(
         JsonArray checks = checks(fields, "Checks");
         JsonArray nodeChecks = checks(fields, "NodeChecks");
         if (nodeChecks == null) {
-            nodeChecks = checks != null && checks.isEmpty() ? checks : JsonArray.of(Session.AGENT_CHECK);
+            nodeChecks = checks != null && checks.isEmpty() ? checks : JsonArray.of(NodeState.AGENT_CHECK);
         }
         JsonObject definition = new JsonObject()
                 .put("ID", id)

@@ -64,6 +64,10 @@ public final class Registrar {
         this.zone = zone;
     }
 
+    InstanceFinder finder() {
+        return finder;
+    }
+
     public CheckRegistrar checks() {
         return checks;
     }

@@ -24,8 +24,11 @@ public record NodeState(
     /** Id of the check that stands for the maintenance mode. */
     public static final String MAINTENANCE = "_node_maintenance";
 
-    /** Id of the check that shows whether an agent runs. It is never stored. */
+    /** Id of the check that shows whether an agent runs. Only one that a client has registered is stored. */
     public static final String AGENT_CHECK = "serfHealth";
+
+    /** Agents of 0.2.0 reject a node with {@link #AGENT_CHECK}, and the external services on it. */
+    private static final String STORED_AGENT_CHECK = "_serfHealth";
 
     /** Maximum number of checks, without {@link #MAINTENANCE}. */
     public static final int MAX_CHECKS = 32;
@@ -38,10 +41,10 @@ public record NodeState(
     /** A check of a node. Longer texts are truncated. */
     public record Check(String id, String name, String type, Status status, String notes, String output) {
         public Check {
-            if (id.isEmpty() || JsonSize.of(id) > MAX_ID_BYTES || id.equals(AGENT_CHECK)) {
-                throw new InvalidServiceException(
-                        "the id of a check of a node has 1 to " + MAX_ID_BYTES + " bytes, and is not " + AGENT_CHECK);
+            if (id.isEmpty() || JsonSize.of(id) > MAX_ID_BYTES) {
+                throw new InvalidServiceException("the id of a check of a node has 1 to " + MAX_ID_BYTES + " bytes");
             }
+            id = id.equals(STORED_AGENT_CHECK) ? AGENT_CHECK : id;
             name = truncated(name, MAX_ID_BYTES);
             type = truncated(type, MAX_ID_BYTES / 8);
             notes = truncated(notes, MAX_TEXT_BYTES);
@@ -122,7 +125,7 @@ public record NodeState(
         }
         JsonArray encoded = new JsonArray();
         checks.forEach(check -> encoded.add(new JsonObject()
-                .put("id", check.id())
+                .put("id", check.id().equals(AGENT_CHECK) ? STORED_AGENT_CHECK : check.id())
                 .put("name", check.name())
                 .put("type", check.type())
                 .put("status", check.status().text())

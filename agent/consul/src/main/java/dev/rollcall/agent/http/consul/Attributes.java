@@ -1,9 +1,11 @@
 package dev.rollcall.agent.http.consul;
 
+import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceAttributes;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
@@ -19,6 +21,9 @@ record Attributes(JsonObject json) {
 
     /** The numbers of TTL checks in their default ids, by the number that release 7571685 has given them. */
     static final String RENUMBERED = "renumbered";
+
+    /** The tags as they were given, if some are empty or repeated. */
+    static final String TAGS = "tags";
 
     static final String SOCKET_PATH = "socketPath";
     static final String PORTS = "ports";
@@ -66,6 +71,19 @@ record Attributes(JsonObject json) {
         String prefix = "service:" + serviceId + ":";
         return object(RENUMBERED, new JsonObject()).stream()
                 .collect(Collectors.toMap(each -> prefix + each.getKey(), each -> prefix + each.getValue()));
+    }
+
+    /** Returns the tags as they were given, unless an override has replaced them. */
+    List<String> tags(Instance instance) {
+        if (!(json.getValue(TAGS) instanceof JsonArray stored)) {
+            return instance.tags();
+        }
+        List<String> given = stored.stream().map(String::valueOf).toList();
+        return distinct(given).equals(instance.tags()) ? given : instance.tags();
+    }
+
+    static List<String> distinct(List<String> tags) {
+        return tags.stream().filter(tag -> !tag.isEmpty()).distinct().toList();
     }
 
     boolean flag(String key) {

@@ -1,17 +1,21 @@
 package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.agent.http.consul.common.JsonBody;
+import dev.rollcall.agent.registration.ExternalRegistrar;
 import dev.rollcall.registry.agents.ExternalNode;
 import dev.rollcall.registry.local.ExternalService;
 import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.StatusWeights;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -25,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param serviceId of the service, or of the checks if there is none; empty if the request is about the node alone
  * @param checks those of the service
  * @param nodeChecks those without a service and without a definition
+ * @param wasRead whether the service has an index, so that the client writes back what it has read
+ * @param keepProbes whether a check has the field {@code Definition} or {@code Type}, as in responses, which may conceal its target
  */
 record CatalogBody(
         ExternalNode node,
@@ -32,7 +38,10 @@ record CatalogBody(
         @Nullable ServiceDefinition service,
         String serviceId,
         List<CheckDefinition> checks,
-        List<NodeState.Check> nodeChecks) {
+        List<NodeState.Check> nodeChecks,
+        boolean wasRead,
+        boolean keepProbes)
+        implements ExternalRegistrar.Request {
 
     /** @throws InvalidServiceException if the body is not valid */
     static CatalogBody parse(JsonBody body) {
@@ -43,7 +52,7 @@ record CatalogBody(
         }
         ExternalNode node = new ExternalNode(
                 name,
-                body.text("Address"),
+                ServiceBody.address(body),
                 new NodeState(body.text("ID"), body.textMap("NodeMeta"), body.textMap("TaggedAddresses"), List.of()));
         List<JsonBody> given = new ArrayList<>(body.objects("Checks"));
         JsonBody single = new JsonBody(body.object("Check"));
@@ -78,11 +87,14 @@ record CatalogBody(
             } else if (serviceId.isEmpty()) {
                 throw new InvalidServiceException(
                         "only checks of a service are run: add Service or ServiceID, or leave out the Definition of the check");
-            } else {
+            } else if (!each.text("Type").equals("maintenance")) {
+                // A copy of the check that stands for a drain would outlast it.
                 checks.add(check);
             }
         }
-        return new CatalogBody(node, keepNode, service, serviceId, checks, nodeChecks);
+        boolean wasRead = new JsonBody(body.object("Service")).isSet("ModifyIndex");
+        boolean keepProbes = wasRead || given.stream().anyMatch(check -> check.has("Definition") || check.has("Type"));
+        return new CatalogBody(node, keepNode, service, serviceId, checks, nodeChecks, wasRead, keepProbes);
     }
 
     private static @Nullable ServiceDefinition service(JsonObject json, String node, String nodeAddress) {
@@ -95,7 +107,7 @@ record CatalogBody(
             json.remove("Connect");
         }
         JsonBody fields = new JsonBody(json);
-        String address = fields.text("Address").isEmpty() ? nodeAddress : fields.text("Address");
+        String address = fields.isSet("Address") ? ServiceBody.address(fields) : nodeAddress;
         json.forEach(field -> {
             if (field.getKey().matches("(?i)checks?")) {
                 completeTargets(field.getValue(), address);
@@ -138,17 +150,8 @@ record CatalogBody(
         fields.put("Name", body.text("Name")).put("Notes", notes).put("Status", body.text("Status"));
         body.refuseScopes();
         // Fields of a check that the client has read.
-        body.ignore(
-                "Node",
-                "Notes",
-                "Output",
-                "ServiceName",
-                "ServiceTags",
-                "Type",
-                "Interval",
-                "Timeout",
-                "CreateIndex",
-                "ModifyIndex");
+        body.ignore("Node", "Notes", "Output", "ServiceName", "ServiceTags", "Type", "Interval", "Timeout");
+        body.ignore("CreateIndex", "ModifyIndex");
         body.refuseUnread();
         return probed
                 ? CheckBody.parse(new JsonBody(fields), id, id)
@@ -170,33 +173,54 @@ record CatalogBody(
     }
 
     /** Returns the node after this request. As in Consul, it keeps the checks that the request does not name. */
-    ExternalNode after(Optional<ExternalNode> stored) {
+    @Override
+    public ExternalNode after(Optional<ExternalNode> stored) {
         ExternalNode base = keepNode ? stored.orElse(node) : node;
         Map<String, NodeState.Check> all = new LinkedHashMap<>();
-        stored.ifPresent(earlier -> earlier.state().checks().forEach(check -> all.put(check.id(), check)));
-        nodeChecks.forEach(check -> all.put(check.id(), check));
+        stored.ifPresent(earlier -> earlier.state().checks().forEach(check -> all.put(key(check.id()), check)));
+        nodeChecks.forEach(check -> all.put(key(check.id()), check));
         return new ExternalNode(base.name(), base.address(), base.state().withChecks(List.copyOf(all.values())));
     }
 
-    /** Returns the checks of the service after this request, which keeps those that it does not name. */
-    List<CheckDefinition> checksAfter(@Nullable ExternalService earlier) {
-        Map<String, CheckDefinition> all = new LinkedHashMap<>();
-        if (earlier != null) {
-            earlier.definition().checks().forEach(check -> all.put(check.id(), check));
-        }
-        checks.forEach(check -> all.put(check.id(), check));
-        return List.copyOf(all.values());
+    private static String key(String checkId) {
+        return checkId.toLowerCase(Locale.ROOT);
     }
 
-    /** Returns the service after this request, on its node. */
-    ExternalService serviceAfter(@Nullable ExternalService earlier, ExternalNode host, String user) {
-        ServiceDefinition definition = Objects.requireNonNull(service).withChecks(checksAfter(earlier));
-        boolean inherits = definition.address() == null && !host.address().isEmpty();
-        return new ExternalService(
-                inherits ? definition.withAddress(host.address()) : definition,
-                node.name(),
-                host.address(),
-                user,
-                host.state());
+    /** Keeps the checks that the request does not name, and what a client that writes back cannot have read. */
+    @Override
+    public ServiceDefinition serviceAfter(Optional<ServiceDefinition> stored) {
+        ServiceDefinition earlier = stored.orElse(service);
+        if (earlier == null) {
+            throw new InvalidServiceException("the service of the check has just been deregistered: register it again");
+        }
+        Map<String, CheckDefinition> all = new LinkedHashMap<>();
+        earlier.checks().forEach(check -> all.put(key(check.id()), check));
+        checks.forEach(check -> all.merge(key(check.id()), check, this::checkAfter));
+        ServiceDefinition given = Objects.requireNonNullElse(service, earlier);
+        ServiceDefinition.Builder changed = given.withChecks(List.copyOf(all.values())).toBuilder();
+        boolean sameAddress = service == null || (wasRead && Objects.equals(given.address(), earlier.address()));
+        if (sameAddress && earlier.attributes().addressInherited()) {
+            changed.address(null);
+        }
+        StatusWeights shown = StatusWeights.of(earlier.weight());
+        if (wasRead && shown.equals(given.attributes().weights())) {
+            changed.weight(earlier.weight());
+        }
+        return changed.build();
+    }
+
+    private CheckDefinition checkAfter(CheckDefinition earlier, CheckDefinition given) {
+        JsonObject probe = CheckDefinitions.encode(earlier);
+        JsonObject sent = CheckDefinitions.encode(given);
+        boolean kept = !probe.isEmpty() && (sent.isEmpty() ? keepProbes : wasRead && sent.equals(probe));
+        return kept ? earlier.toBuilder().name(given.name()).build() : given;
+    }
+
+    /** Whether the request names this instance of an agent, which lets the catalog set its tags. */
+    boolean overridesTagsOf(Instance one) {
+        return !one.details().external()
+                && one.agent().id().equalsIgnoreCase(node.name())
+                && one.registeredId().equalsIgnoreCase(serviceId)
+                && Attributes.of(one.details().attributes()).flag(Attributes.ENABLE_TAG_OVERRIDE);
     }
 }

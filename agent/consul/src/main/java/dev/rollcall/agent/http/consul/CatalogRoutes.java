@@ -53,16 +53,26 @@ final class CatalogRoutes {
     private final NodeList nodes;
     private final TableQueries queries;
     private final AgentInfo agent;
+    private final NodeRoutes byNode;
+    private final CheckDefinitions definitions;
     private final ServiceTags serviceTags = new ServiceTags();
 
     CatalogRoutes(
-            Lookup lookup, Catalog catalog, CatalogViews views, NodeList nodes, TableQueries queries, AgentInfo agent) {
+            Lookup lookup,
+            Catalog catalog,
+            CatalogViews views,
+            NodeList nodes,
+            TableQueries queries,
+            AgentInfo agent,
+            CheckDefinitions definitions) {
         this.lookup = lookup;
         this.catalog = catalog;
         this.views = views;
         this.nodes = nodes;
         this.queries = queries;
         this.agent = agent;
+        this.definitions = definitions;
+        this.byNode = new NodeRoutes(catalog, views, queries, definitions);
     }
 
     void datacenters(RoutingContext context) {
@@ -134,25 +144,19 @@ final class CatalogRoutes {
 
     private void sendMatching(RoutingContext context, CatalogView view) {
         Predicate<ServiceEntry> nodeMeta = nodeMeta(context);
+        Function<CatalogView, Future<List<Map.Entry<String, SortedSet<String>>>>> matching =
+                some -> queries.matching(context, CATALOG, some.entries().filter(nodeMeta))
+                        .map(entries -> tags(entries.stream()).toList());
         Function<List<ServiceView>, CatalogView> pages = view.pages();
         if (pages == null) {
             queries.select(
                     context,
                     CATALOG,
-                    () -> view.entries().filter(nodeMeta),
+                    view.entries().filter(nodeMeta),
                     entries -> queries.send(
                             context, tagsFormat(context).parts(tags(entries).iterator())));
         } else {
-            queries.send(
-                    context,
-                    new PagedList<>(
-                            tagsFormat(context),
-                            page -> queries.matching(
-                                            context,
-                                            CATALOG,
-                                            pages.apply(page).entries().filter(nodeMeta))
-                                    .map(entries -> tags(entries.stream()).toList()),
-                            this::joined));
+            queries.send(context, new PagedList<>(tagsFormat(context), pages.andThen(matching), this::joined));
         }
     }
 
@@ -224,23 +228,21 @@ final class CatalogRoutes {
     private <T> void list(
             RoutingContext context, Elements<T> elements, Function<Stream<ServiceEntry>, Stream<T>> content) {
         if (isOfServers(context)) {
+            Predicate<Instance> named = instance -> instance.service().equals(Nodes.SERVICE);
             TableQueries.read(
                     context,
                     ReadScope.of(context).require(Nodes.SERVICE).map(true),
-                    permitted -> queries.listAll(
-                            context,
-                            views.topic(context),
-                            elements,
-                            view -> content.apply(
-                                    view.entries(instance -> instance.service().equals(Nodes.SERVICE))),
-                            CatalogView::pages));
-        } else {
-            queries.list(
-                    context,
-                    Topic.service(context, lookup, Labels.of(context.pathParam("name"))),
-                    elements,
-                    found -> content.apply(nearFirst(context, found.view())));
+                    permitted -> byNode.listAll(context, elements, (view, read) -> content.apply(view.entries(named))));
+            return;
         }
+        TableQueries.checkFilter(context, elements);
+        queries.await(context, Topic.service(context, lookup, Labels.of(context.pathParam("name"))), found -> {
+            ServiceView view = found.view();
+            definitions.read(context, elements.equals(CATALOG) ? List.of() : List.of(view), read -> {
+                Stream<ServiceEntry> entries = nearFirst(context, view).map(entry -> entry.with(read));
+                queries.list(context, read.isEmpty() ? view : read, elements, () -> content.apply(entries));
+            });
+        });
     }
 
     /** There are no network coordinates, so {@code near} only moves the instances of its node to the front. */
@@ -248,7 +250,9 @@ final class CatalogRoutes {
         String near = context.request().getParam("near", "");
         String node = near.equals("_agent") ? agent.name() : near;
         return view.instances().stream()
-                .sorted(Comparator.comparing(instance -> !instance.agent().id().equalsIgnoreCase(node)))
+                .sorted(Comparator.comparing((Instance one) -> !one.agent().id().equalsIgnoreCase(node))
+                        .thenComparing(one -> one.agent().id(), String.CASE_INSENSITIVE_ORDER)
+                        .thenComparing(Instance::registeredId, String.CASE_INSENSITIVE_ORDER))
                 .map(instance -> ServiceEntry.of(instance, agent.datacenter(), view.index()));
     }
 

@@ -51,18 +51,12 @@ record CatalogView(
     Function<List<ServiceView>, CatalogView> pages() {
         AtomicBoolean first = new AtomicBoolean(true);
         Set<String> listed = ConcurrentHashMap.newKeySet();
-        return !services.paged()
-                ? null
-                : page -> first.getAndSet(false)
-                        ? new CatalogView(services.with(page), hosts, servers, datacenter, version, incomplete, listed)
-                        : new CatalogView(
-                                services.with(page),
-                                Collections.emptySortedMap(),
-                                List.of(),
-                                datacenter,
-                                version,
-                                incomplete,
-                                listed);
+        Function<List<ServiceView>, CatalogView> ofPage = page -> {
+            // A server is shown only with its host.
+            SortedMap<String, Nodes.Host> shown = first.getAndSet(false) ? hosts : Collections.emptySortedMap();
+            return new CatalogView(services.with(page), shown, servers, datacenter, version, incomplete, listed);
+        };
+        return services.paged() ? ofPage : null;
     }
 
     /** Returns all instances. */

@@ -37,7 +37,7 @@ final class CatalogViews {
 
     /** Returns the topic of all that a request may read. */
     Topic<CatalogView> topic(RoutingContext context) {
-        return new Topic<>(() -> read(context), view -> view.version().index(), view -> view, listener -> {
+        return new Topic<>(() -> read(context), view -> view.version().index(), listener -> {
             Subscription ofServices = catalog.subscribe(listener);
             Subscription ofNodes = nodes.subscribe(listener);
             return () -> {

@@ -8,6 +8,7 @@ import dev.rollcall.registry.model.Status;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -32,6 +33,7 @@ record Check(
     static final String PASSING = "passing";
     static final String WARNING = "warning";
     static final String CRITICAL = "critical";
+    static final List<String> BY_SEVERITY = List.of(PASSING, WARNING, CRITICAL);
 
     private static final Pattern REPORTED = Pattern.compile("(ttl [0-9]+m?s|fixed status): ");
     private static final String MAINTENANCE_PREFIX = "_service_maintenance:";
@@ -45,27 +47,15 @@ record Check(
     /** Returns the check that shows whether the agent of a node runs, with Consul's texts. */
     static Check ofAgent(Node node) {
         boolean alive = node.agent() == Nodes.Agent.ALIVE;
-        return new Check(
-                node,
-                null,
-                NodeState.AGENT_CHECK,
-                "Serf Health Status",
-                alive ? PASSING : CRITICAL,
-                "",
-                alive ? "Agent alive and reachable" : "Agent not live or unreachable",
-                "");
+        String output = alive ? "Agent alive and reachable" : "Agent not live or unreachable";
+        String status = alive ? PASSING : CRITICAL;
+        return new Check(node, null, NodeState.AGENT_CHECK, "Serf Health Status", status, "", output, "");
     }
 
     static Check of(Node node, NodeState.Check check) {
-        return new Check(
-                node,
-                null,
-                check.id(),
-                check.name(),
-                consulStatus(check.status()),
-                check.notes(),
-                check.output(),
-                consulType(check.type()));
+        String status = consulStatus(check.status());
+        String type = consulType(check.type());
+        return new Check(node, null, check.id(), check.name(), status, check.notes(), check.output(), type);
     }
 
     /**
@@ -78,26 +68,15 @@ record Check(
         List<Check> checks = new ArrayList<>();
         for (CheckSummary check : entry.instance().details().checks()) {
             String checkStatus = consulStatus(check.status());
-            checks.add(new Check(
-                    entry,
-                    check.id(),
-                    check.name().isEmpty() ? defaultName(entry.name()) : check.name(),
-                    checkStatus,
-                    note(status),
-                    checkStatus.equals(PASSING)
-                            ? check.output()
-                            : status == Status.DRAINING ? "" : output(check, reason),
-                    consulType(check.type())));
+            String name = check.name().isEmpty() ? defaultName(entry.name()) : check.name();
+            String failure = status == Status.DRAINING ? "" : output(check, reason);
+            String output = checkStatus.equals(PASSING) ? check.output() : failure;
+            checks.add(new Check(entry, check.id(), name, checkStatus, note(status), output, consulType(check.type())));
         }
         if (status == Status.DRAINING) {
-            checks.add(new Check(
-                    entry,
-                    MAINTENANCE_PREFIX + entry.id(),
-                    "Service Maintenance Mode",
-                    CRITICAL,
-                    reason.isEmpty() ? "The service is draining." : reason,
-                    "",
-                    "maintenance"));
+            String id = MAINTENANCE_PREFIX + entry.id();
+            String notes = reason.isEmpty() ? "The service is draining." : reason;
+            checks.add(new Check(entry, id, "Service Maintenance Mode", CRITICAL, notes, "", "maintenance"));
             return checks;
         }
         String own = consulStatus(status);
@@ -146,14 +125,10 @@ record Check(
 
     /** Returns the worst status; passing without checks. */
     static String worst(List<Check> checks) {
-        String worst = PASSING;
-        for (Check check : checks) {
-            if (check.status().equals(CRITICAL)) {
-                return CRITICAL;
-            }
-            worst = check.status().equals(PASSING) ? worst : check.status();
-        }
-        return worst;
+        return checks.stream()
+                .map(Check::status)
+                .max(Comparator.comparing(BY_SEVERITY::indexOf))
+                .orElse(PASSING);
     }
 
     /** Returns this check with what only its agent knows. */
@@ -162,15 +137,8 @@ record Check(
             if (view.id().equals(id)) {
                 String ownNotes = view.description().notes();
                 boolean docker = type.equals("script") && view.target().startsWith("docker");
-                return new Check(
-                        node,
-                        entry,
-                        id,
-                        name,
-                        status,
-                        ownNotes.isEmpty() ? notes : ownNotes,
-                        view.output(),
-                        docker ? "docker" : type);
+                String shown = ownNotes.isEmpty() ? notes : ownNotes;
+                return new Check(node, entry, id, name, status, shown, view.output(), docker ? "docker" : type);
             }
         }
         return this;
@@ -192,15 +160,12 @@ record Check(
                 .put("Output", output)
                 .put("ServiceID", entry == null ? "" : entry.id())
                 .put("ServiceName", entry == null ? "" : entry.name())
-                .put(
-                        "ServiceTags",
-                        new JsonArray(
-                                entry == null ? List.of() : entry.instance().tags()))
+                .put("ServiceTags", entry == null ? new JsonArray() : entry.tags())
                 .put("Type", type)
                 .put("Interval", "")
                 .put("Timeout", "")
                 .put("ExposedPort", 0)
-                .put("Definition", new JsonObject())
+                .put("Definition", entry == null ? new JsonObject() : entry.definitionOf(id))
                 .put("CreateIndex", index)
                 .put("ModifyIndex", index);
     }

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.agent.http.consul.common.JsonBody;
+import dev.rollcall.agent.http.consul.common.PortNames;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTls;
@@ -74,19 +75,8 @@ public final class CheckBody {
             check.deregisterAfter(tooShort ? CheckDefinition.MIN_DEREGISTER_AFTER : deregisterAfter);
         }
         // Options of other types of checks, which Consul ignores as well.
-        body.ignore(
-                "Interval",
-                "Timeout",
-                "Method",
-                "Header",
-                "Body",
-                "DisableRedirects",
-                "TLSSkipVerify",
-                "TLSServerName",
-                "TCPUseTLS",
-                "GRPCUseTLS",
-                "H2PingUseTLS",
-                "Shell");
+        body.ignore("Interval", "Timeout", "Shell", "Method", "Header", "Body", "DisableRedirects");
+        body.ignore("TLSSkipVerify", "TLSServerName", "TCPUseTLS", "GRPCUseTLS", "H2PingUseTLS");
         body.ignore("ID", "ServiceID", "Token", "OutputMaxSize");
         CheckDefinition withoutWarning = check.build();
         CheckDefinition complete = body.optional(
@@ -103,13 +93,10 @@ public final class CheckBody {
     }
 
     private static Status initialStatus(String text) {
-        return switch (text) {
-            case "", Check.CRITICAL -> Status.CRITICAL;
-            case Check.PASSING -> Status.PASSING;
-            case Check.WARNING -> Status.WARNING;
-            default ->
-                throw new InvalidServiceException("Bad check status '" + text + "': use passing, warning or critical");
-        };
+        if (!text.isEmpty() && !Check.BY_SEVERITY.contains(text)) {
+            throw new InvalidServiceException("Bad check status '" + text + "': use passing, warning or critical");
+        }
+        return text.isEmpty() ? Status.CRITICAL : Status.parse(text);
     }
 
     private static CheckAction action(JsonBody body) {
@@ -124,7 +111,7 @@ public final class CheckBody {
                     "Invalid check: DockerContainerID needs the name of a container, and Args");
         }
         if (!body.text("HTTP").isEmpty()) {
-            String url = body.text("HTTP");
+            String url = body.text("HTTP").replace(" ", "%20");
             String method = body.text("Method").isEmpty() ? "GET" : body.text("Method");
             return new CheckAction.Http(
                     url,
@@ -136,10 +123,10 @@ public final class CheckBody {
                     tls(body, url.regionMatches(true, 0, "https://", 0, 8)));
         }
         if (!body.text("TCP").isEmpty()) {
-            return CheckAction.tcp(body.text("TCP"), tls(body, body.flag("TCPUseTLS")));
+            return CheckAction.tcp(PortNames.resolve(body.text("TCP")), tls(body, body.flag("TCPUseTLS")));
         }
         if (!body.text("GRPC").isEmpty()) {
-            return CheckAction.grpc(body.text("GRPC"), tls(body, body.flag("GRPCUseTLS")));
+            return CheckAction.grpc(PortNames.resolve(body.text("GRPC")), tls(body, body.flag("GRPCUseTLS")));
         }
         List<String> args = body.isSet("ScriptArgs") ? body.texts("ScriptArgs") : body.texts("Args");
         if (!container.isEmpty()) {

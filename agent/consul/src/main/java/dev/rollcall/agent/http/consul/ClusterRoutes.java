@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -40,39 +41,28 @@ final class ClusterRoutes {
 
     private final AgentInfo agent;
     private final NodeRoutes catalog;
-    private final TableQueries queries;
     private @Nullable Future<JsonArray> cached;
     private long cachedAtNanos;
 
-    ClusterRoutes(AgentInfo agent, NodeRoutes catalog, TableQueries queries) {
+    ClusterRoutes(AgentInfo agent, NodeRoutes catalog) {
         this.agent = agent;
         this.catalog = catalog;
-        this.queries = queries;
     }
 
     void leader(RoutingContext context) {
-        CommonParameters.requireDatacenter(context, agent.datacenter());
-        members(context, members -> {
-            for (JsonObject member : members) {
-                if (Boolean.TRUE.equals(member.getBoolean("leader"))) {
-                    ConsulResponse.json(context, peerAddress(member));
-                    return;
-                }
-            }
-            ConsulResponse.json(context, "");
-        });
+        sendAddresses(context, "leader", true, found -> found.findFirst().orElse(""));
     }
 
     void peers(RoutingContext context) {
+        sendAddresses(context, "role", "voter", Stream::toList);
+    }
+
+    /** Responds with the peer addresses of the members whose field has a value. */
+    private void sendAddresses(RoutingContext context, String field, Object value, Function<Stream<String>, ?> body) {
         CommonParameters.requireDatacenter(context, agent.datacenter());
         members(context, members -> {
-            JsonArray peers = new JsonArray();
-            for (JsonObject member : members) {
-                if ("voter".equals(member.getString("role"))) {
-                    peers.add(peerAddress(member));
-                }
-            }
-            ConsulResponse.json(context, peers);
+            Stream<JsonObject> found = members.stream().filter(member -> value.equals(member.getValue(field)));
+            ConsulResponse.json(context, body.apply(found.map(ClusterRoutes::peerAddress)));
         });
     }
 
@@ -98,11 +88,7 @@ final class ClusterRoutes {
                     if (!onlyServers) {
                         agents.forEach((name, node) -> all.putIfAbsent(name, member(node, false)));
                     }
-                    queries.select(
-                            context,
-                            MEMBERS,
-                            all.values()::stream,
-                            found -> ConsulResponse.json(context, found.toList()));
+                    catalog.send(context, MEMBERS, all.values().stream());
                 }));
     }
 

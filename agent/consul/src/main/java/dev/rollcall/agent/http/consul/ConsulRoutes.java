@@ -14,12 +14,11 @@ import dev.rollcall.agent.http.consul.common.ConsulErrors;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.consul.common.JsonBody;
 import dev.rollcall.agent.http.consul.query.TableQueries;
+import dev.rollcall.agent.registration.ExternalRegistrar;
 import dev.rollcall.agent.registration.Registrar;
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.agents.NodeList;
-import dev.rollcall.registry.external.ExternalNodes;
-import dev.rollcall.registry.external.ExternalServices;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpMethod;
@@ -89,22 +88,22 @@ public final class ConsulRoutes {
     public ConsulRoutes(
             Registry registry,
             Registrar registrar,
-            ExternalServices external,
-            ExternalNodes externalNodes,
+            ExternalRegistrar external,
             NodeList nodeList,
             Catalog catalog,
             AgentInfo agent,
             BlockingQueries blockingQueries,
             Gate gate) {
         this.gate = gate;
-        this.external = new ExternalRoutes(external, externalNodes, nodeList, agent.datacenter());
+        this.external = new ExternalRoutes(external, registrar, registry.table(), nodeList, agent.datacenter());
         this.hostName = agent.hostName();
         this.lists = new ListResponses(MAX_LISTS);
         TableQueries queries = new TableQueries(registry.table(), catalog, agent.datacenter(), lists, blockingQueries);
         CatalogViews views = new CatalogViews(catalog, nodeList, agent);
-        this.catalog = new CatalogRoutes(registry.table(), catalog, views, nodeList, queries, agent);
-        this.nodes = new NodeRoutes(catalog, views, queries);
-        this.cluster = new ClusterRoutes(agent, nodes, queries);
+        CheckDefinitions definitions = new CheckDefinitions(external.services(), registry.table(), gate);
+        this.catalog = new CatalogRoutes(registry.table(), catalog, views, nodeList, queries, agent, definitions);
+        this.nodes = new NodeRoutes(catalog, views, queries, definitions);
+        this.cluster = new ClusterRoutes(agent, nodes);
         this.services = new ServiceRoutes(registry, queries, blockingQueries, agent, gate);
         this.registration = new RegistrationRoutes(registrar, registry.services(), agent.name());
     }

@@ -92,10 +92,14 @@ record Node(String name, String address, String datacenter, long index, NodeStat
             return tagged;
         }
         tagged.put("lan", address).put("wan", address);
-        String family = NetUtil.isValidIpV4Address(address) ? "_ipv4" : address.contains(":") ? "_ipv6" : "";
+        String family = family(address);
         return agent == Agent.NONE
                 ? tagged
                 : tagged.put("lan" + family, address).put("wan" + family, address);
+    }
+
+    static String family(String address) {
+        return NetUtil.isValidIpV4Address(address) ? "_ipv4" : address.contains(":") ? "_ipv6" : "";
     }
 
     /** Selects the nodes with all pairs {@code key:value} of the parameter {@code node-meta}. */

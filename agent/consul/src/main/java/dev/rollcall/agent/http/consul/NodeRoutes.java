@@ -1,6 +1,7 @@
 package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.agent.catalog.Catalog;
+import dev.rollcall.agent.catalog.PagedList;
 import dev.rollcall.agent.http.Bodies;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.body.RejectedException;
@@ -8,7 +9,6 @@ import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.consul.query.Schema;
 import dev.rollcall.agent.http.consul.query.TableQueries;
 import dev.rollcall.agent.http.consul.query.TableQueries.Elements;
-import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
@@ -17,11 +17,14 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -39,8 +42,10 @@ final class NodeRoutes {
     private final Catalog catalog;
     private final CatalogViews views;
     private final TableQueries queries;
+    private final CheckDefinitions definitions;
 
-    NodeRoutes(Catalog catalog, CatalogViews views, TableQueries queries) {
+    NodeRoutes(Catalog catalog, CatalogViews views, TableQueries queries, CheckDefinitions definitions) {
+        this.definitions = definitions;
         this.catalog = catalog;
         this.views = views;
         this.queries = queries;
@@ -54,13 +59,7 @@ final class NodeRoutes {
                 TableQueries.read(
                         context,
                         nodes(context, view),
-                        nodes -> queries.select(
-                                context,
-                                NODES,
-                                () -> nodes.stream().filter(selected),
-                                found -> queries.send(
-                                        context,
-                                        TableQueries.format(context, NODES).parts(found.iterator()))));
+                        nodes -> send(context, NODES, nodes.stream().filter(selected)));
             } else {
                 queries.list(
                         context,
@@ -101,22 +100,11 @@ final class NodeRoutes {
             }
             return id;
         };
-        servicesOfNode(
-                context,
-                "null",
-                "{",
-                entry -> Json.encode(key.apply(entry)) + ":"
-                        + entry.serviceJson().encode(),
-                "}");
+        servicesOfNode(context, "null", "{", entry -> Json.encode(key.apply(entry)) + ":", "}");
     }
 
     void nodeServices(RoutingContext context) {
-        servicesOfNode(
-                context,
-                "{\"Node\":null,\"Services\":[]}",
-                "[",
-                entry -> entry.serviceJson().encode(),
-                "]");
+        servicesOfNode(context, "{\"Node\":null,\"Services\":[]}", "[", entry -> "", "]");
     }
 
     /**
@@ -125,7 +113,7 @@ final class NodeRoutes {
      * @param unknown response for an unknown node
      */
     private void servicesOfNode(
-            RoutingContext context, String unknown, String open, Function<ServiceEntry, String> encode, String close) {
+            RoutingContext context, String unknown, String open, Function<ServiceEntry, String> key, String close) {
         String space = context.request().params().contains("pretty") ? "\n  " : "";
         withNode(context, SERVICES, (node, view) -> {
             if (node == null) {
@@ -133,34 +121,61 @@ final class NodeRoutes {
                 return;
             }
             String head = "{\"Node\":" + node.json().encode() + ",\"Services\":" + open;
-            ListResponses.Format<ServiceEntry> format =
-                    new ListResponses.Format<>(head, entry -> space + encode.apply(entry), close + "}");
+            ListResponses.Format<ServiceEntry> format = new ListResponses.Format<>(
+                    head, entry -> space + key.apply(entry) + entry.serviceJson(), close + "}");
             queries.select(
                     context,
                     SERVICES,
-                    () -> view.entries(isOn(node)),
+                    view.entries(isOn(node.name())),
                     entries -> queries.send(context, format.parts(entries.iterator())));
         });
     }
 
     void checksOfNode(RoutingContext context) {
-        withNode(
-                context,
-                CHECKS,
-                (node, view) -> queries.select(
-                        context,
-                        CHECKS,
-                        () -> node == null
-                                ? Stream.empty()
-                                : Stream.concat(
-                                        node.checks().stream(),
-                                        view.entries(isOn(node)).flatMap(entry -> entry.checks().stream())),
-                        checks -> queries.send(
-                                context, TableQueries.format(context, CHECKS).parts(checks.iterator()))));
+        withNode(context, CHECKS, (node, view) -> {
+            if (node == null) {
+                send(context, CHECKS, Stream.empty());
+                return;
+            }
+            definitions.read(context, view.services().services(), read -> {
+                Stream<Check> ofServices = checks(view.entries(isOn(node.name())), read);
+                send(context, CHECKS, Stream.concat(node.checks().stream(), ofServices));
+            });
+        });
     }
 
-    private static Predicate<Instance> isOn(Node node) {
-        return instance -> instance.agent().id().equalsIgnoreCase(node.name());
+    private static Stream<Check> checks(Stream<ServiceEntry> entries, Map<String, String> definitions) {
+        return entries.flatMap(entry -> entry.with(definitions).checks().stream());
+    }
+
+    <T> void send(RoutingContext context, Elements<T> elements, Stream<T> all) {
+        ListResponses.Format<T> format = TableQueries.format(context, elements);
+        queries.select(context, elements, all, found -> queries.send(context, format.parts(found.iterator())));
+    }
+
+    /** Responds with a JSON array about all services, from pages of the store if this agent does not hold them. */
+    <T> void listAll(
+            RoutingContext context,
+            Elements<T> elements,
+            BiFunction<CatalogView, Map<String, String>, Stream<T>> content) {
+        TableQueries.checkFilter(context, elements);
+        queries.await(context, views.topic(context), view -> {
+            Function<List<ServiceView>, CatalogView> pages = view.pages();
+            if (pages == null) {
+                definitions.read(context, view.services().services(), read -> {
+                    Object state = read.isEmpty() ? view : read;
+                    queries.list(context, state, elements, () -> content.apply(view, read));
+                });
+            } else {
+                Function<List<ServiceView>, Future<List<T>>> ofPage =
+                        page -> queries.matching(context, elements, content.apply(pages.apply(page), Map.of()));
+                queries.send(context, new PagedList<>(TableQueries.format(context, elements), ofPage));
+            }
+        });
+    }
+
+    private static Predicate<Instance> isOn(String node) {
+        return instance -> instance.agent().id().equalsIgnoreCase(node);
     }
 
     /** Passes on the node with the name or the id in the path, or null, and a view in memory that has all its instances. */
@@ -169,28 +184,18 @@ final class NodeRoutes {
         String nameOrId = context.pathParam("name");
         TableQueries.checkFilter(context, elements);
         queries.await(context, views.topic(context), view -> {
-            Nodes.Host host = view.hosts().get(nameOrId);
-            Node listed = host != null
-                    ? Node.of(host, view.datacenter())
-                    : view.hosts().values().stream()
-                            .map(other -> Node.of(other, view.datacenter()))
-                            .filter(node -> node.isNamed(nameOrId))
-                            .findFirst()
-                            .orElse(null);
-            Predicate<Instance> wanted = listed != null || nameOrId.length() != Node.ID_LENGTH
-                    ? instance -> instance.agent().id().equalsIgnoreCase(listed != null ? listed.name() : nameOrId)
+            Optional<Node> listed = Stream.concat(
+                            Stream.ofNullable(view.hosts().get(nameOrId)), view.hosts().values().stream())
+                    .map(host -> Node.of(host, view.datacenter()))
+                    .filter(node -> node.isNamed(nameOrId))
+                    .findFirst();
+            Predicate<Instance> wanted = listed.isPresent() || nameOrId.length() != Node.ID_LENGTH
+                    ? isOn(listed.map(Node::name).orElse(nameOrId))
                     : instance -> Node.of(instance, view.datacenter(), 0).isNamed(nameOrId);
-            TableQueries.read(
-                    context,
-                    inMemory(context, view, wanted),
-                    some -> respond.accept(
-                            listed != null
-                                    ? listed
-                                    : some.entries(wanted)
-                                            .map(ServiceEntry::node)
-                                            .findFirst()
-                                            .orElse(null),
-                            some));
+            TableQueries.read(context, inMemory(context, view, wanted), some -> {
+                Stream<Node> ofInstances = some.entries(wanted).map(ServiceEntry::node);
+                respond.accept(listed.or(ofInstances::findFirst).orElse(null), some);
+            });
         });
     }
 
@@ -220,16 +225,10 @@ final class NodeRoutes {
             throw new RejectedException(400, "Invalid check state: use any, passing, warning or critical");
         }
         Predicate<Node> selected = Node.withMeta(context);
-        queries.listAll(
-                context,
-                views.topic(context),
-                CHECKS,
-                view -> Stream.concat(
-                                view.newNodes().filter(selected).flatMap(node -> node.checks().stream()),
-                                view.entries()
-                                        .filter(entry -> selected.test(entry.node()))
-                                        .flatMap(entry -> entry.checks().stream()))
-                        .filter(check -> state.equals("any") || check.status().equals(state)),
-                CatalogView::pages);
+        listAll(context, CHECKS, (view, read) -> {
+            Stream<Check> ofNodes = view.newNodes().filter(selected).flatMap(node -> node.checks().stream());
+            return Stream.concat(ofNodes, checks(view.entries().filter(entry -> selected.test(entry.node())), read))
+                    .filter(check -> state.equals("any") || check.status().equals(state));
+        });
     }
 }

@@ -36,7 +36,12 @@ final class RegistrationRoutes {
         ServiceDefinition definition =
                 ServiceBody.parse(JsonBody.tolerant(context, body -> "service " + body.text("Name")), agent);
         boolean replace = Parameters.flag(context, "replace-existing-checks");
-        respond(context, registrar.register(Permit.of(context), definition, Registrar.IdScope.AGENT, !replace));
+        Permit permit = Permit.of(context);
+        Future<?> registered = registrar
+                .register(permit, definition, Registrar.IdScope.AGENT, !replace)
+                .compose(found -> found.map(one -> ExternalRoutes.resetTags(registrar, permit, one))
+                        .orElseGet(Future::succeededFuture));
+        respond(context, registered);
     }
 
     void deregister(RoutingContext context) {

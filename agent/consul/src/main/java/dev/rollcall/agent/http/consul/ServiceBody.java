@@ -23,7 +23,16 @@ public final class ServiceBody {
     private static final int MAX_WEIGHT = 65_535;
     private static final int MAX_PORT = 65_535;
 
+    /** Up to this length, the attributes have room for a copy of the tags. */
+    private static final int MAX_WITH_TAGS = 8 << 10;
+
     private ServiceBody() {}
+
+    /** Returns the field {@code Address}, without the brackets of an IPv6 address. */
+    static String address(JsonBody body) {
+        String given = body.text("Address");
+        return given.startsWith("[") && given.endsWith("]") ? given.substring(1, given.length() - 1) : given;
+    }
 
     /**
      * Converts a service. The id, and a name that is not a DNS label, are replaced by derived ones and kept as {@link
@@ -49,11 +58,16 @@ public final class ServiceBody {
         JsonObject attributes = attributes(body, port, defaultPort == 0 ? new JsonArray() : ports);
         ServiceDefinition.Builder service = ServiceDefinition.named(Labels.of(name))
                 .id(Labels.ofInstance(id, agent))
-                .address(body.text("Address").isEmpty() ? null : body.text("Address"))
+                .address(body.text("Address").isEmpty() ? null : address(body))
                 .port(port)
                 .zone(new JsonBody(body.object("Locality")).text("Zone"))
                 .withoutPortCheck();
-        body.texts("Tags").stream().filter(tag -> !tag.isEmpty()).distinct().forEach(service::tag);
+        List<String> tags = body.texts("Tags");
+        List<String> distinct = Attributes.distinct(tags);
+        distinct.forEach(service::tag);
+        if (!distinct.equals(tags) && JsonArray.of(attributes, tags).encode().length() < MAX_WITH_TAGS) {
+            attributes.put(Attributes.TAGS, new JsonArray(tags));
+        }
         body.textMap("Meta").forEach(service::meta);
         StatusWeights weights = weights(body.part(body.object("Weights")));
         if (weights != null) {

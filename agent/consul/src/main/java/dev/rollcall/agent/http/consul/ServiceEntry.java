@@ -7,28 +7,46 @@ import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.StatusWeights;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 
 /**
  * An instance as Consul clients see it: a service on a node, with the name and id that it was registered with.
  *
  * @param index index of the last change of its service
+ * @param definitions see {@link CheckDefinitions#read}
  */
-record ServiceEntry(Instance instance, Attributes attributes, Node node, long index) {
+record ServiceEntry(Instance instance, Attributes attributes, Node node, long index, Map<String, String> definitions) {
 
     private static final Attributes SERVER = new Attributes(new JsonObject());
 
     static ServiceEntry of(Instance instance, String datacenter, long index) {
-        return new ServiceEntry(
-                instance, Attributes.of(instance.details().attributes()), Node.of(instance, datacenter, index), index);
+        Attributes attributes = Attributes.of(instance.details().attributes());
+        return new ServiceEntry(instance, attributes, Node.of(instance, datacenter, index), index, Map.of());
     }
 
     /** Returns the entry of an agent that holds the store, in the service {@code consul}. */
     static ServiceEntry ofServer(Nodes.Server server, Node node) {
         Instance member = server.instance();
-        InstanceDetails details = member.details().withAttributes(ServiceAttributes.NONE.withNames("", Nodes.SERVICE));
-        return new ServiceEntry(member.withDetails(details), SERVER, node, node.index());
+        InstanceDetails details = member.details()
+                .withAttributes(
+                        ServiceAttributes.NONE.withNames("", Nodes.SERVICE).withAddressInherited(true));
+        return new ServiceEntry(member.withDetails(details), SERVER, node, node.index(), Map.of());
+    }
+
+    ServiceEntry with(Map<String, String> read) {
+        return new ServiceEntry(instance, attributes, node, index, read);
+    }
+
+    JsonObject definitionOf(String check) {
+        String json = definitions.get(CheckDefinitions.key(instance.service(), instance.id(), check));
+        return json == null ? new JsonObject() : new JsonObject(json);
+    }
+
+    JsonArray tags() {
+        return new JsonArray(attributes.tags(instance));
     }
 
     String name() {
@@ -69,10 +87,7 @@ record ServiceEntry(Instance instance, Attributes attributes, Node node, long in
     private JsonObject healthJson(List<Check> shown) {
         JsonArray checks = new JsonArray();
         shown.forEach(check -> checks.add(check.json()));
-        return new JsonObject()
-                .put("Node", node.json())
-                .put("Service", serviceJson())
-                .put("Checks", checks);
+        return JsonObject.of("Node", node.json(), "Service", serviceJson(), "Checks", checks);
     }
 
     /** The service alone. */
@@ -80,10 +95,10 @@ record ServiceEntry(Instance instance, Attributes attributes, Node node, long in
         JsonObject service = new JsonObject()
                 .put("ID", id())
                 .put("Service", name())
-                .put("Tags", new JsonArray(instance.tags()))
+                .put("Tags", tags())
                 .put("Address", instance.address())
                 .put("TaggedAddresses", taggedAddresses())
-                .put("Meta", meta())
+                .put("Meta", new JsonObject(new LinkedHashMap<>(instance.meta())))
                 .put("Port", instance.port())
                 .put("Weights", weights())
                 .put("EnableTagOverride", attributes.flag(Attributes.ENABLE_TAG_OVERRIDE))
@@ -93,57 +108,42 @@ record ServiceEntry(Instance instance, Attributes attributes, Node node, long in
                 .put("CreateIndex", index)
                 .put("ModifyIndex", index);
         String socketPath = attributes.text(Attributes.SOCKET_PATH, "");
-        return withOptional(socketPath.isEmpty() ? service : service.put("SocketPath", socketPath), "");
+        if (!socketPath.isEmpty()) {
+            service.put("SocketPath", socketPath);
+        }
+        JsonArray ports = attributes.ports();
+        if (!ports.isEmpty()) {
+            service.put("Ports", ports);
+        }
+        String region = attributes.text(Attributes.REGION, "");
+        boolean located = !instance.zone().isEmpty() || !region.isEmpty();
+        return located ? service.put("Locality", JsonObject.of("Region", region, "Zone", instance.zone())) : service;
     }
 
-    /** Element of {@code /v1/catalog/service}. */
+    /** Element of {@code /v1/catalog/service}: the fields of the node, and those of the service with a prefix. */
     JsonObject catalogJson() {
-        JsonObject service = new JsonObject()
-                .put("ID", node.id())
-                .put("Node", node.name())
-                .put("Address", node.address())
-                .put("Datacenter", node.datacenter())
-                .put("TaggedAddresses", node.taggedAddresses())
-                .put("NodeMeta", node.meta())
-                .put("ServiceKind", "")
-                .put("ServiceID", id())
-                .put("ServiceName", name())
-                .put("ServiceTags", new JsonArray(instance.tags()))
-                .put("ServiceAddress", instance.address())
-                .put("ServiceTaggedAddresses", taggedAddresses())
-                .put("ServiceWeights", weights())
-                .put("ServiceMeta", meta())
-                .put("ServicePort", instance.port())
-                .put("ServiceSocketPath", attributes.text(Attributes.SOCKET_PATH, ""))
-                .put("ServiceEnableTagOverride", attributes.flag(Attributes.ENABLE_TAG_OVERRIDE))
-                .put("ServiceProxy", proxy())
-                .put("ServiceConnect", connect())
-                .put("CreateIndex", index)
-                .put("ModifyIndex", index);
-        return withOptional(service, "Service");
+        JsonObject json = node.json();
+        JsonObject service = serviceJson().put("Name", name());
+        List.of("Service", "PeerName", "CreateIndex", "ModifyIndex").forEach(service::remove);
+        json.put("NodeMeta", json.remove("Meta")).put("ServiceKind", "").put("ServiceSocketPath", "");
+        service.forEach(field -> json.put("Service" + field.getKey(), field.getValue()));
+        return json;
     }
 
     private JsonObject connect() {
         return attributes.flag(Attributes.CONNECT_NATIVE) ? JsonObject.of("Native", true) : new JsonObject();
     }
 
-    private JsonObject withOptional(JsonObject service, String prefix) {
-        JsonArray ports = attributes.ports();
-        if (!ports.isEmpty()) {
-            service.put(prefix + "Ports", ports);
-        }
-        String region = attributes.text(Attributes.REGION, "");
-        return instance.zone().isEmpty() && region.isEmpty()
-                ? service
-                : service.put(
-                        prefix + "Locality",
-                        new JsonObject().put("Region", region).put("Zone", instance.zone()));
-    }
-
     /** Copies only the validated fields: Go clients read names in any case, and reject a whole list for one wrong type, even for 1.0. */
     private JsonObject taggedAddresses() {
         JsonObject stored = attributes.object(Attributes.TAGGED_ADDRESSES, new JsonObject());
         JsonObject addresses = new JsonObject();
+        String family = Node.family(instance.address());
+        InstanceDetails details = instance.details();
+        if (!family.isEmpty() && !details.external() && !details.attributes().addressInherited()) {
+            JsonObject own = JsonObject.of("Address", instance.address(), "Port", instance.port());
+            addresses.put("lan" + family, own).put("wan" + family, own);
+        }
         for (String tag : stored.fieldNames()) {
             JsonObject one = stored.getJsonObject(tag);
             addresses.put(
@@ -158,17 +158,8 @@ record ServiceEntry(Instance instance, Attributes attributes, Node node, long in
         return JsonObject.of("Passing", weights.passing(), "Warning", weights.warning());
     }
 
-    private JsonObject meta() {
-        JsonObject meta = new JsonObject();
-        instance.meta().forEach(meta::put);
-        return meta;
-    }
-
     /** Settings of Consul's service mesh, which is not supported. */
     private static JsonObject proxy() {
-        return new JsonObject()
-                .put("Mode", "")
-                .put("MeshGateway", new JsonObject())
-                .put("Expose", new JsonObject());
+        return JsonObject.of("Mode", "", "MeshGateway", new JsonObject(), "Expose", new JsonObject());
     }
 }

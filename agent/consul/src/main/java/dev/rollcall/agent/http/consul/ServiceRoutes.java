@@ -26,13 +26,11 @@ import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -64,11 +62,9 @@ final class ServiceRoutes {
                     .filter(check -> !service.checks().isEmpty() || check.isMaintenance())
                     .map(check -> check.with(service.checks()))
                     .toList();
-            return new Local(
-                    entry,
-                    checks,
-                    service.ownAddress()
-                            || service.instance().details().attributes().id().isEmpty());
+            // Only a client of Consul, whose labels depend on the agent, expects an empty address.
+            boolean ofOwnApi = service.instance().id().equals(Labels.of(entry.id()));
+            return new Local(entry, checks, service.ownAddress() || ofOwnApi);
         }
 
         /** Includes those of the node. */
@@ -76,8 +72,9 @@ final class ServiceRoutes {
             return Stream.concat(checks.stream(), storedChecks(entry.node())).toList();
         }
 
-        String status() {
-            List<Check> all = allChecks();
+        static String status(List<Local> services) {
+            List<Check> all =
+                    services.stream().flatMap(one -> one.allChecks().stream()).toList();
             return all.stream().anyMatch(Check::isMaintenance) ? MAINTENANCE : Check.worst(all);
         }
     }
@@ -99,12 +96,8 @@ final class ServiceRoutes {
     void services(RoutingContext context) {
         local(
                 context,
-                all -> queries.select(
-                        context,
-                        SERVICES,
-                        all::stream,
-                        found -> sendById(
-                                context, found, service -> service.entry().id(), this::agentService)));
+                all -> sendById(
+                        context, SERVICES, all.stream(), one -> one.entry().id(), this::agentService));
     }
 
     void checks(RoutingContext context) {
@@ -114,29 +107,27 @@ final class ServiceRoutes {
         TableQueries.read(
                 context,
                 ofNode,
-                views -> local(
-                        context,
-                        all -> queries.select(
-                                context,
-                                CHECKS,
-                                () -> Stream.concat(
-                                        storedChecks(agent.node()).map(check -> check.with(views)),
-                                        all.stream().flatMap(service -> service.checks().stream())),
-                                found -> sendById(context, found, Check::id, Check::json))));
+                views -> local(context, all -> {
+                    Stream<Check> own = storedChecks(agent.node()).map(check -> check.with(views));
+                    Stream<Check> ofServices = all.stream().flatMap(service -> service.checks().stream());
+                    sendById(context, CHECKS, Stream.concat(own, ofServices), Check::id, Check::json);
+                }));
     }
 
+    /** Sends an object with sorted keys, as Go does. */
     private <T> void sendById(
-            RoutingContext context, Stream<T> found, Function<T, String> id, Function<T, JsonObject> json) {
-        Set<String> ids = new HashSet<>();
-        queries.send(
-                context,
-                new ListResponses.Format<T>(
-                                "{",
-                                "}",
-                                element -> ConsulResponse.pieces(
-                                        context, Json.encode(id.apply(element)) + ":", json.apply(element)))
-                        .parts(found.filter(element -> ids.add(id.apply(element)))
-                                .iterator()));
+            RoutingContext context,
+            Elements<T> kind,
+            Stream<T> all,
+            Function<T, String> id,
+            Function<T, JsonObject> json) {
+        ListResponses.Format<T> format = new ListResponses.Format<>(
+                "{", "}", one -> ConsulResponse.pieces(context, Json.encode(id.apply(one)) + ":", json.apply(one)));
+        queries.select(context, kind, all, found -> {
+            Map<String, T> byId = new TreeMap<>();
+            found.forEach(one -> byId.putIfAbsent(id.apply(one), one));
+            queries.send(context, format.parts(byId.values().iterator()));
+        });
     }
 
     /** With the parameter {@code hash}, it waits until the service has another {@code ContentHash}. */
@@ -190,7 +181,7 @@ final class ServiceRoutes {
                 JsonObject body = JsonObject.of("AggregatedStatus", Check.CRITICAL, "Service", null, "Checks", null);
                 notFound(context, "ServiceId " + id + " not found", body);
             } else {
-                sendHealth(context, service.status(), "", List.of(service), "");
+                sendHealth(context, "", List.of(service), "");
             }
         });
     }
@@ -203,37 +194,28 @@ final class ServiceRoutes {
     void healthByName(RoutingContext context) {
         String name = Labels.of(context.pathParam("name"));
         local(context, all -> {
-            List<Local> found = new ArrayList<>();
-            String worst = Check.PASSING;
-            for (Local service : all) {
-                if (service.entry().instance().service().equals(name)) {
-                    found.add(service);
-                    worst = rank(service.status()) > rank(worst) ? service.status() : worst;
-                }
-            }
+            List<Local> found = all.stream()
+                    .filter(service -> service.entry().instance().service().equals(name))
+                    .toList();
             if (found.isEmpty()) {
                 notFound(context, "ServiceName " + context.pathParam("name") + " Not Found", new JsonArray());
             } else {
-                sendHealth(context, worst, "[", found, "]");
+                sendHealth(context, "[", found, "]");
             }
         });
-    }
-
-    private static int rank(String status) {
-        return List.of(Check.PASSING, Check.WARNING, Check.CRITICAL, MAINTENANCE)
-                .indexOf(status);
     }
 
     private JsonObject health(Local service) {
         JsonArray checks = new JsonArray();
         service.allChecks().forEach(check -> checks.add(check.json()));
         return new JsonObject()
-                .put("AggregatedStatus", service.status())
+                .put("AggregatedStatus", Local.status(List.of(service)))
                 .put("Service", agentService(service))
                 .put("Checks", checks);
     }
 
-    private void sendHealth(RoutingContext context, String status, String begin, List<Local> found, String end) {
+    private void sendHealth(RoutingContext context, String begin, List<Local> found, String end) {
+        String status = Local.status(found);
         context.response().setStatusCode(HEALTH_STATUS.getOrDefault(status, 503));
         if (wantsText(context)) {
             context.response()

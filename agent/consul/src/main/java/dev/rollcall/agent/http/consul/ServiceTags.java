@@ -36,7 +36,7 @@ final class ServiceTags {
         SortedMap<String, SortedSet<String>> tags = new TreeMap<>();
         for (Instance instance : instances) {
             tags.computeIfAbsent(instance.registeredName(), ignored -> new TreeSet<>())
-                    .addAll(instance.tags());
+                    .addAll(Attributes.of(instance.details().attributes()).tags(instance));
         }
         return tags;
     }

@@ -8,6 +8,7 @@ import dev.rollcall.agent.grpc.ServerTransport;
 import dev.rollcall.agent.http.consul.common.BlockingQueries;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.agent.net.HostResolver;
+import dev.rollcall.agent.registration.ExternalRegistrar;
 import dev.rollcall.agent.registration.Registrar;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.agents.NodeList;
@@ -132,12 +133,12 @@ final class ConsulFixture implements AutoCloseable {
         registry.services().node().onChange(nodes::selfChanged);
         server = vertx.createHttpServer();
         Router router = Router.router(vertx);
+        Registrar registrar = new Registrar(
+                registry, new InstanceRequests(loop, store, registry.services(), registry.table()), "n1", "");
         routes = new ConsulRoutes(
                 registry,
-                new Registrar(
-                        registry, new InstanceRequests(loop, store, registry.services(), registry.table()), "n1", ""),
-                external,
-                new ExternalNodes(loop, store, external),
+                registrar,
+                new ExternalRegistrar(registrar, external, new ExternalNodes(loop, store, external), nodes),
                 nodes,
                 catalog,
                 agent,

@@ -46,8 +46,8 @@ class ConsulRoutesTest {
         assertEquals(
                 "{\"Passing\":2,\"Warning\":2}", shop.getJsonObject("Weights").encode());
         assertEquals(
-                "{\"a\":{\"Address\":\"\",\"Port\":100}}",
-                shop.getJsonObject("TaggedAddresses").encode());
+                "{\"Address\":\"\",\"Port\":100}",
+                shop.getJsonObject("TaggedAddresses").getJsonObject("a").encode());
     }
 
     @Test
@@ -71,7 +71,8 @@ class ConsulRoutesTest {
                 [{"Node":{"ID":"%1$s","Node":"n2","Address":"10.0.0.7","Datacenter":"dc1",
                   "TaggedAddresses":{"lan":"10.0.0.7","wan":"10.0.0.7","lan_ipv4":"10.0.0.7","wan_ipv4":"10.0.0.7"},
                   "Meta":{"consul-network-segment":"","consul-version":"1.20.0"},"CreateIndex":%2$d,"ModifyIndex":%2$d},
-                "Service":{"ID":"o1","Service":"orders","Tags":["v1"],"Address":"10.0.0.7","TaggedAddresses":{},
+                "Service":{"ID":"o1","Service":"orders","Tags":["v1"],"Address":"10.0.0.7","TaggedAddresses":{
+                "lan_ipv4":{"Address":"10.0.0.7","Port":8080},"wan_ipv4":{"Address":"10.0.0.7","Port":8080}},
                   "Meta":{"k":"v"},"Port":8080,"Weights":{"Passing":1,"Warning":1},"EnableTagOverride":false,
                   "Proxy":{"Mode":"","MeshGateway":{},"Expose":{}},"Connect":{},"PeerName":"",
                   "CreateIndex":%2$d,"ModifyIndex":%2$d},

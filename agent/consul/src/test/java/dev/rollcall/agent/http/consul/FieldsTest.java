@@ -81,7 +81,6 @@ class FieldsTest {
             'Namespace':'default','Partition':''     | ignored
             'Datacenter':'dc1','ContentHash':'1'     | ignored
             'CreateIndex':1,'ModifyIndex':2          | ignored
-            'Tags':[null,'']                         | ignored
             'Weights':{'Passing':0,'Warning':0}      | ignored
             'Check':{'Interval':'0s','Name':''}      | ignored
             'Ports':[],'SocketPath':'','Future':0    | ignored
@@ -259,7 +258,7 @@ class FieldsTest {
     void nearListsTheInstancesOfANodeFirst() {
         agent.put("near", "a", Status.PASSING);
         put(REGISTER, "{'Name':'near'}");
-        Map.of("", "n2", "?near=_agent", "n1", "?near=n2", "n2")
+        Map.of("", "n1", "?near=_agent", "n1", "?near=n2", "n2")
                 .forEach((query, first) -> assertEquals(
                         first,
                         agent.get("/v1/catalog/service/near" + query)

@@ -129,10 +129,9 @@ class NodesTest {
 
     @Test
     void checksOfTheNodeHaveLimits() {
-        for (String body : List.of(
-                "{'Name':'serfHealth','TTL':'1h'}",
-                "{'Name':'_node_maintenance','TTL':'1h'}",
-                "{'Name':'x','Args':['true'],'Interval':'1s'}")) {
+        for (String body :
+                List.of("{'Name':'_node_maintenance','TTL':'1h'}", "{'Name':'x','Args':['true'],'Interval':'1s'}")) {
+
             assertEquals(
                     400,
                     agent.put("/v1/agent/check/register", body.replace('\'', '"'))

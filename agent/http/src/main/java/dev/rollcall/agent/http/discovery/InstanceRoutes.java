@@ -13,14 +13,15 @@ import dev.rollcall.agent.http.RequestFailures;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.agent.registration.ExternalRegistrar;
 import dev.rollcall.agent.registration.Registrar;
 import dev.rollcall.net.heap.HeapShares;
+import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.external.ExternalServices;
 import dev.rollcall.registry.local.ExternalService;
 import dev.rollcall.registry.local.OverrideChange;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
-import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;
@@ -61,13 +62,13 @@ public final class InstanceRoutes {
     private static final List<String> CHECK_FIELDS = List.of("target", "interval", "timeout");
 
     private final Registrar registrar;
-    private final ExternalServices external;
+    private final ExternalRegistrar external;
     private final Gate gate;
     private final BodyMemory memory = new BodyMemory(HeapShares.ofThisProcess().instanceRequestBytes());
     private final BodyReader bodies = new BodyReader(memory, MAX_BODY_BYTES);
     private final BodyReader definitions = new BodyReader(memory, MAX_DEFINITION_BYTES);
 
-    public InstanceRoutes(Registrar registrar, ExternalServices external, Gate gate) {
+    public InstanceRoutes(Registrar registrar, ExternalRegistrar external, Gate gate) {
         this.registrar = registrar;
         this.external = external;
         this.gate = gate;
@@ -217,20 +218,11 @@ public final class InstanceRoutes {
                 .map(checks -> JsonObject.of("checks", checks));
     }
 
-    private static <T> Future<T> forInstance(RoutingContext context, BiFunction<String, String, Future<T>> action) {
-        String service = context.pathParam("name");
-        String id = context.pathParam("id");
-        DnsLabel.require("service name", service);
-        DnsLabel.require("service id", id);
-        return Permit.of(context).require(List.of(service)).compose(owner -> action.apply(service, id));
-    }
-
     private Future<JsonObject> register(RoutingContext context, RequestBody body) {
         if (!body.has("service") || !body.has("address") || body.number("port", 0) == 0) {
             throw RequestBody.invalid("service, address and a port from 1 to 65535 are required");
         }
-        ServiceDefinition.Builder definition = ServiceDefinition.named(body.text("service"))
-                .id(body.has("id") ? body.text("id") : null)
+        ServiceDefinition.Builder definition = ServiceDefinition.registeredAs(body.text("service"))
                 .address(body.text("address"))
                 .port(body.number("port", 0))
                 .withoutPortCheck()
@@ -241,13 +233,10 @@ public final class InstanceRoutes {
         body.objects("checks", json -> check(new RequestBody(json, CHECK_FIELDS), body.text("address")))
                 .forEach(definition::check);
 
-        Permit permit = Permit.of(context);
-        ExternalService service =
-                new ExternalService(definition.build(), ExternalService.DEFAULT_NODE, "", permit.userOrAgent());
-        return permit.require(List.of(service.service()))
-                .compose(owner -> external.register(
-                        service.service(), service.id(), earlier -> service, permit.writer(service.service())))
-                .map(InstanceRecord::encode);
+        if (body.has("id")) {
+            definition.registeredId(body.text("id"));
+        }
+        return external.register(Permit.of(context), definition.build()).map(InstanceRecord::encode);
     }
 
     private static CheckDefinition check(RequestBody check, String address) {
@@ -264,33 +253,28 @@ public final class InstanceRoutes {
     }
 
     private Future<JsonObject> deregister(RoutingContext context) {
-        Permit permit = Permit.of(context);
-        return forInstance(
-                context,
-                (service, id) -> external.deregister(service, id, permit.userOrAgent(), permit.writer(service))
-                        .map(JsonObject.of("service", service, "id", id)));
+        String service = Labels.of(context.pathParam("name"));
+        return external.deregister(Permit.of(context), service, context.pathParam("id"))
+                .map(id -> JsonObject.of("service", service, "id", id));
     }
 
     private void list(RoutingContext context) {
         String service = context.request().getParam("service");
-        external.matching(one -> service == null || one.service().equals(service))
+        external.services()
+                .matching(one -> service == null || one.service().equals(Labels.of(service)))
                 .compose(all -> ReadScope.of(context).filter(all, ExternalServices.Entry::service))
-                .map(readable -> readable.stream()
-                        .map(one -> JsonObject.of(
-                                "service",
-                                one.service(),
-                                "id",
-                                one.id(),
-                                "address",
-                                one.address(),
-                                "port",
-                                one.port(),
-                                "node",
-                                one.node()))
-                        .toList())
+                .map(readable -> readable.stream().map(InstanceRoutes::encode).toList())
                 .onComplete(
                         list -> DiscoveryRoutes.json(context, JsonObject.of("instances", new JsonArray(list))),
                         context::fail);
+    }
+
+    private static JsonObject encode(ExternalServices.Entry one) {
+        JsonObject json = JsonObject.of("service", one.service(), "id", one.id())
+                .put("name", one.names().name())
+                .put("registeredId", one.names().id());
+        json.getMap().values().removeIf(""::equals);
+        return json.put("address", one.address()).put("port", one.port()).put("node", one.node());
     }
 
     static void fail(RoutingContext context) {

@@ -6,10 +6,6 @@ import dev.rollcall.agent.consul.RefusedOperation;
 import dev.rollcall.agent.http.RequestFailures;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.net.GrpcStatus;
-import dev.rollcall.registry.local.NotSavedException;
-import dev.rollcall.registry.local.RegistrationRefusedException;
-import dev.rollcall.registry.local.UnknownServiceException;
-import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.ext.web.RoutingContext;
@@ -33,14 +29,6 @@ public final class ConsulErrors {
                 case BUSY -> 503;
             };
             ConsulResponse.error(context, status, String.valueOf(refusal.getMessage()));
-        } else if (cause instanceof InvalidServiceException) {
-            ConsulResponse.error(context, 400, String.valueOf(cause.getMessage()));
-        } else if (cause instanceof UnknownServiceException) {
-            ConsulResponse.error(context, 404, String.valueOf(cause.getMessage()));
-        } else if (cause instanceof RegistrationRefusedException) {
-            ConsulResponse.error(context, 503, String.valueOf(cause.getMessage()));
-        } else if (cause instanceof NotSavedException) {
-            ConsulResponse.error(context, 500, String.valueOf(cause.getMessage()));
         } else if (error == null) {
             if (!ChangeFailures.respond(context, ConsulResponse::error)) {
                 RequestFailures.respond(context, maxBodyBytes, ConsulResponse::error);

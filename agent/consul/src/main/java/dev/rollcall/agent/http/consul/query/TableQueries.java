@@ -12,7 +12,6 @@ import dev.rollcall.agent.http.consul.common.BlockingQueries;
 import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.registry.table.Lookup;
-import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
@@ -69,32 +68,13 @@ public final class TableQueries {
         this.waiting = waiting;
     }
 
-    /** Responds with a JSON array. */
-    public <S extends Lookup.Result, T> void list(
-            RoutingContext context, Topic<S> topic, Elements<T> elements, Function<S, Stream<T>> content) {
-        JsonFields.Condition filter = filter(context, elements);
-        await(
-                context,
-                topic,
-                list -> list(context, topic.state().apply(list), elements, filter, () -> content.apply(list)));
-    }
-
     /** Sends a JSON array after {@link #await}; see {@link #sendShared} for the state. */
     public <T> void list(RoutingContext context, Object state, Elements<T> elements, Supplier<Stream<T>> content) {
-        list(context, state, elements, filter(context, elements), content);
-    }
-
-    private <T> void list(
-            RoutingContext context,
-            Object state,
-            Elements<T> elements,
-            JsonFields.@Nullable Condition filter,
-            Supplier<Stream<T>> content) {
         ListResponses.Format<T> format = format(context, elements);
-        if (filter == null) {
+        if (!hasFilter(context)) {
             sendShared(context, state, () -> format.parts(content.get().iterator()));
         } else {
-            select(context, elements, filter, content, found -> send(context, format.parts(found.iterator())));
+            select(context, elements, content.get(), found -> send(context, format.parts(found.iterator())));
         }
     }
 
@@ -105,42 +85,14 @@ public final class TableQueries {
                 element -> ConsulResponse.pieces(context, "", elements.json().apply(element)));
     }
 
-    /**
-     * Responds with a JSON array about all services.
-     *
-     * @param pages returns what turns each page of the store into a list, if this agent does not hold the services; otherwise null
-     */
-    public <S extends Lookup.Result, T> void listAll(
-            RoutingContext context,
-            Topic<S> topic,
-            Elements<T> elements,
-            Function<S, Stream<T>> content,
-            Function<S, @Nullable Function<List<ServiceView>, S>> pages) {
-        JsonFields.Condition filter = filter(context, elements);
-        await(context, topic, all -> {
-            Function<List<ServiceView>, S> ofPage = pages.apply(all);
-            if (ofPage == null) {
-                list(context, all, elements, filter, () -> content.apply(all));
-            } else {
-                send(
-                        context,
-                        new PagedList<>(
-                                format(context, elements),
-                                page -> matching(context, elements, content.apply(ofPage.apply(page)))));
-            }
-        });
-    }
-
     /** Returns the elements that match the filter of a request. */
     public <T> Future<List<T>> matching(RoutingContext context, Elements<T> elements, Stream<T> content) {
         JsonFields.Condition filter = filter(context, elements);
-        return filter == null ? Future.succeededFuture(content.toList()) : matching(elements, filter, () -> content);
-    }
-
-    private <T> Future<List<T>> matching(
-            Elements<T> elements, JsonFields.Condition filter, Supplier<Stream<T>> content) {
-        return catalog.run(deadline -> content.get()
-                .filter(element -> filter.test(elements.tested().apply(element), deadline))
+        if (filter == null) {
+            return Future.succeededFuture(content.toList());
+        }
+        return catalog.run(deadline -> content.filter(
+                        one -> filter.test(elements.tested().apply(one), deadline))
                 .toList());
     }
 
@@ -177,23 +129,12 @@ public final class TableQueries {
 
     /** Passes on the elements that match the filter of a request. */
     public <T> void select(
-            RoutingContext context, Elements<T> elements, Supplier<Stream<T>> content, Consumer<Stream<T>> respond) {
-        select(context, elements, filter(context, elements), content, respond);
-    }
-
-    private <T> void select(
-            RoutingContext context,
-            Elements<T> elements,
-            JsonFields.@Nullable Condition filter,
-            Supplier<Stream<T>> content,
-            Consumer<Stream<T>> respond) {
-        if (filter == null) {
-            respond.accept(content.get());
-            return;
+            RoutingContext context, Elements<T> elements, Stream<T> content, Consumer<Stream<T>> respond) {
+        if (hasFilter(context)) {
+            read(context, matching(context, elements, content).map(List::stream), respond);
+        } else {
+            respond.accept(content);
         }
-        matching(elements, filter, content)
-                .onSuccess(found -> respond.accept(found.stream()))
-                .onFailure(context::fail);
     }
 
     /** Parses the filter of a request; null if it has none. */

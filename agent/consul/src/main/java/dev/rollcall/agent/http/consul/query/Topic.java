@@ -16,26 +16,22 @@ import java.util.function.ToLongFunction;
  *
  * @param read returns its current state
  * @param index returns the index of the last change that the response shows
- * @param state returns an immutable object that is replaced when the list changes
  * @param subscribe subscribes a listener to its changes
  */
 public record Topic<S extends Lookup.Result>(
-        Supplier<Future<S>> read,
-        ToLongFunction<S> index,
-        Function<S, Object> state,
-        Function<Runnable, Subscription> subscribe) {
+        Supplier<Future<S>> read, ToLongFunction<S> index, Function<Runnable, Subscription> subscribe) {
+
     /** Returns the topic of one service. */
     public static Topic<Lookup.Found> service(RoutingContext context, Lookup lookup, String name) {
         ReadScope scope = ReadScope.of(context);
         return new Topic<>(
                 () -> scope.read(name, () -> lookup.find(name)),
                 found -> found.view().index(),
-                Lookup.Found::view,
                 listener -> lookup.subscribe(name, (view, reset) -> listener.run()));
     }
 
     /** Returns the topic of all services that a request may read. */
     public static Topic<Selection> all(RoutingContext context, Catalog catalog, ToLongFunction<Selection> index) {
-        return new Topic<>(() -> catalog.all(context), index, all -> all, catalog::subscribe);
+        return new Topic<>(() -> catalog.all(context), index, catalog::subscribe);
     }
 }
