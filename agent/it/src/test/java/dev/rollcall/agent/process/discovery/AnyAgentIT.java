@@ -82,6 +82,20 @@ class AnyAgentIT {
                         .toList();
     }
 
+    private void awaitNodesAgreeWithAgents(int agent) {
+        Await.until("Consul's nodes agree with /v1/agents", () -> {
+            Set<String> nodes = new JsonArray(ok(agent, "GET /v1/agent/members"))
+                    .stream()
+                            .map(JsonObject.class::cast)
+                            .map(node ->
+                                    node.getString("Name") + (node.getInteger("Status") == 1 ? " alive" : " vanished"))
+                            .collect(Collectors.toSet());
+            return nodes.equals(listed(agent, "/v1/agents").stream()
+                    .map(row -> row.replaceFirst(" (voter|client)", ""))
+                    .collect(Collectors.toSet()));
+        });
+    }
+
     private static String registerDb(ServerSocket db) {
         return "POST /v1/external {'service':'db','id':'d1','address':'127.0.0.1','port':5432,'checks':[{'target':'tcp://127.0.0.1:"
                 + db.getLocalPort() + "','interval':'500ms'}]}";
@@ -126,6 +140,7 @@ class AnyAgentIT {
         Await.until(
                 "the members are listed",
                 () -> listed(0, "/v1/agents").equals(List.of("a0 voter alive", "a1 voter alive", "a2 voter alive")));
+        awaitNodesAgreeWithAgents(0);
         assertEquals("", callers.ok(ports.get(0), "kv", "get", "--prefix", "rollcall"));
 
         AgentProcess owner = start(
@@ -168,6 +183,7 @@ class AnyAgentIT {
         Await.until(
                 "the killed voter has vanished",
                 () -> listed(3, "/v1/agents").contains("a" + killed + " voter vanished"));
+        awaitNodesAgreeWithAgents(3);
         ok(3, "DELETE /v1/external/db/d1");
         assertFalse(ok(3, "GET /v1/services/db?all=true").contains("d1"));
         agents.values().forEach(agent -> assertFalse(agent.log().contains(" ERROR "), agent::log));
@@ -192,6 +208,7 @@ class AnyAgentIT {
             assertEquals(
                     Set.of("a" + killed + " client vanished", "a" + other + " client alive"),
                     Set.copyOf(listed(other, "/v1/agents")));
+            awaitNodesAgreeWithAgents(other);
         }
     }
 
