@@ -7,7 +7,6 @@ import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InstanceUsers;
-import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Pair;
@@ -293,15 +292,8 @@ final class InstanceTracker {
         return changes;
     }
 
-    /** Returns the instance of a record; null if the pair is not one. The endpoint table logs invalid records. */
+    /** Returns the instance of a record; null if the pair is not one. */
     static @Nullable Instance decode(Pair pair) {
-        if (!pair.key().startsWith(InstanceRecord.INSTANCES)) {
-            return null;
-        }
-        try {
-            return InstanceRecord.decode(pair.key(), pair.value());
-        } catch (InvalidServiceException unreadable) {
-            return null;
-        }
+        return InstanceRecord.decodeOrNull(pair.key(), pair.value());
     }
 }

@@ -226,7 +226,19 @@ final class InstanceKeys {
     private final class Changes implements KeyMirror.Listener<Change> {
         @Override
         public void changed(long revision, List<Change> changes) {
-            InstanceKeys.this.changed(changes);
+            boolean changed = false;
+            for (Change change : changes) {
+                Pair pair = change.pair();
+                for (TrackedKey trackedKey : trackedKeys()) {
+                    if (pair.key().equals(trackedKey.key) && pair.modRevision() > trackedKey.asOfRevision) {
+                        trackedKey.set(pair.modRevision(), change.deleted() ? null : pair);
+                        changed = true;
+                    }
+                }
+            }
+            if (changed) {
+                onChange.run();
+            }
         }
 
         @Override
@@ -280,22 +292,6 @@ final class InstanceKeys {
         }
         loaded = true;
         onChange.run();
-    }
-
-    private void changed(List<Change> changes) {
-        boolean changed = false;
-        for (Change change : changes) {
-            Pair pair = change.pair();
-            for (TrackedKey trackedKey : trackedKeys()) {
-                if (pair.key().equals(trackedKey.key) && pair.modRevision() > trackedKey.asOfRevision) {
-                    trackedKey.set(pair.modRevision(), change.deleted() ? null : pair);
-                    changed = true;
-                }
-            }
-        }
-        if (changed) {
-            onChange.run();
-        }
     }
 
     static @Nullable Pair find(List<Pair> pairs, String key) {

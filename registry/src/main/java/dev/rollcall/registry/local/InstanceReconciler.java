@@ -7,7 +7,6 @@ import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Compare;
@@ -284,7 +283,6 @@ final class InstanceReconciler implements SharedLease.Holder {
         return txn(wrong.stream().<Op>map(key -> new Delete(key.key())).toList())
                 .compose(result -> {
                     if (!result.succeeded()) {
-                        keys.applyReads(result);
                         return Future.failedFuture("the keys have changed");
                     }
                     wrong.forEach(key -> keys.applyWrite(key, result.revision(), null, 0));
@@ -433,8 +431,6 @@ final class InstanceReconciler implements SharedLease.Holder {
                 .map(result -> {
                     if (result.succeeded()) {
                         keys.applyWrite(keys.instance(), result.revision(), accepted, record.lease());
-                    } else {
-                        keys.applyReads(result);
                     }
                     stepPending = true;
                     return null;
@@ -448,11 +444,11 @@ final class InstanceReconciler implements SharedLease.Holder {
         List<Compare> all = Stream.concat(unchanged.stream(), further.stream()).toList();
         return loop.withTimeout(CALL_TIMEOUT_MS, shared.store().txn(all, writes, keys.reads()))
                 .compose(result -> {
-                    if (result.succeeded() || further.isEmpty()) {
+                    if (result.succeeded()) {
                         return Future.succeededFuture(result);
                     }
                     keys.applyReads(result);
-                    return keys.unchanged().equals(unchanged)
+                    return !further.isEmpty() && keys.unchanged().equals(unchanged)
                             ? Future.failedFuture(new SupersededException())
                             : Future.succeededFuture(result);
                 });
@@ -470,11 +466,9 @@ final class InstanceReconciler implements SharedLease.Holder {
      */
     private void adjustEpoch(@Nullable Instance stored) {
         epochAdjusted = true;
-        if (stored != null && isExternal()) {
-            if (owns(stored)) {
-                desired.found(stored, false);
-            }
-        } else if (stored != null) {
+        if (stored != null && isExternal() && owns(stored)) {
+            desired.found(stored, false);
+        } else if (stored != null && !isExternal()) {
             if (agent.id().equals(stored.agent().id())) {
                 handedOver = InstanceRecord.isHandedOver(
                         Objects.requireNonNull(keys.instance().pair()).value());
@@ -515,7 +509,6 @@ final class InstanceReconciler implements SharedLease.Holder {
                 epochAdjusted = true;
                 markRegistered(instance);
             } else {
-                keys.applyReads(result.result());
                 stepPending = true;
             }
             keys.confirm(revision);
@@ -614,11 +607,7 @@ final class InstanceReconciler implements SharedLease.Holder {
      */
     private @Nullable Instance storedInstance() {
         Pair pair = keys.instance().pair();
-        try {
-            return pair == null ? null : InstanceRecord.decode(pair.key(), pair.value());
-        } catch (InvalidServiceException unreadable) {
-            return null;
-        }
+        return pair == null ? null : InstanceRecord.decodeOrNull(pair.key(), pair.value());
     }
 
     @Override

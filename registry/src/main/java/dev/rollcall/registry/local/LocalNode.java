@@ -80,13 +80,17 @@ public final class LocalNode {
     /** Adds a check, or replaces the one with the same id. Completes when that is saved. */
     public Future<Void> addCheck(CheckDefinition check) {
         return loop.call(() -> {
-            requireNotConfigured(check.id());
-            registrations.requireAllowed(List.of(check));
-            Map<String, CheckDefinition> changed = new LinkedHashMap<>(registered);
-            changed.put(check.id(), check);
-            define(settings, changed);
+            register(check);
             return save.get();
         });
+    }
+
+    private void register(CheckDefinition check) {
+        requireNotConfigured(check.id());
+        registrations.requireAllowed(List.of(check));
+        Map<String, CheckDefinition> changed = new LinkedHashMap<>(registered);
+        changed.put(check.id(), check);
+        define(settings, changed);
     }
 
     /** Removes a check, if there is one with this id. Completes when that is saved. */
@@ -162,11 +166,7 @@ public final class LocalNode {
         define(settings, Map.of());
         for (CheckDefinition check : earlier.checks()) {
             try {
-                requireNotConfigured(check.id());
-                registrations.requireAllowed(List.of(check));
-                Map<String, CheckDefinition> changed = new LinkedHashMap<>(registered);
-                changed.put(check.id(), check);
-                define(settings, changed);
+                register(check);
             } catch (InvalidServiceException refused) {
                 LOG.warn(
                         "the saved check {} of this node is dropped: {}",

@@ -115,15 +115,14 @@ public final class LocalServices {
             this.file = null;
         } else {
             this.file = new SavedServicesFile(
-                    loop, saved, registrations, () -> registrations.saved().with(node.saved(), handover.inProgress()));
+                    loop, saved, registrations, () -> registrations.saved(node.saved(), handover.inProgress()));
             SavedServices earlier = file.read().startingAt(loop.currentTimeMillis());
             registrations.restore(earlier);
             node.restore(earlier.node());
             handover.restore(earlier.handover());
             // After a crash, the file must not bring back what this start has replaced or used up.
-            if (earlier.handover() != null
-                    || registrations.saved().services().size()
-                            < earlier.services().size()) {
+            int kept = registrations.size() - options.configured().size();
+            if (earlier.handover() != null || kept < earlier.services().size()) {
                 file.changed();
             }
         }

@@ -185,7 +185,7 @@ final class Registrations {
     }
 
     /** Returns what has to be kept for {@link #restore}. */
-    SavedServices saved() {
+    SavedServices saved(SavedNode host, Handover.@Nullable Lease handover) {
         Map<String, String> maintenance = new HashMap<>(savedMaintenance);
         Map<String, SavedInstance> instances = new HashMap<>();
         for (Registration registration : all) {
@@ -196,17 +196,14 @@ final class Registrations {
                         instance.name(), (name, earlier) -> instance.override().maintenance());
             }
         }
-        return new SavedServices(
-                all.stream()
-                        .filter(registration -> !registration.isConfigured())
-                        .map(Registration::declared)
-                        .toList(),
-                maintenance,
-                agentMaintenance,
-                instances);
+        List<ServiceDefinition> registered = all.stream()
+                .filter(registration -> !registration.isConfigured())
+                .map(Registration::declared)
+                .toList();
+        return new SavedServices(registered, maintenance, agentMaintenance, instances, host, handover);
     }
 
-    /** Returns the part of {@link #saved()} for an instance, or for the one that has its id now. */
+    /** Returns the part of the {@link SavedServices} for an instance, or for the one that has its id now. */
     SavedServices.Change saved(Registration changed, boolean redefined) {
         Registration current = contains(changed) ? changed : find(changed.service(), changed.id());
         return current == null

@@ -32,17 +32,9 @@ record SavedServices(
         Map<String, SavedInstance> instances,
         SavedNode node,
         Handover.@Nullable Lease handover) {
-    static final SavedServices NONE = new SavedServices(List.of(), Map.of(), null, Map.of());
+    static final SavedServices NONE = new SavedServices(List.of(), Map.of(), null, Map.of(), SavedNode.NONE, null);
 
     private static final int VERSION = 1;
-
-    SavedServices(
-            List<ServiceDefinition> services,
-            Map<String, String> maintenance,
-            @Nullable String agentMaintenance,
-            Map<String, SavedInstance> instances) {
-        this(services, maintenance, agentMaintenance, instances, SavedNode.NONE, null);
-    }
 
     SavedServices {
         services = List.copyOf(services);
@@ -101,10 +93,6 @@ record SavedServices(
             }
         }
         return new SavedServices(List.copyOf(defined.values()), modes, agentMaintenance, states, node, handover);
-    }
-
-    SavedServices with(SavedNode otherNode, Handover.@Nullable Lease otherHandover) {
-        return new SavedServices(services, maintenance, agentMaintenance, instances, otherNode, otherHandover);
     }
 
     /** Returns the state for a start. Within the time of a handover each TTL begins again, because no service could report. */

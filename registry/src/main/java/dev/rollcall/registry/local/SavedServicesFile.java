@@ -22,6 +22,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
@@ -49,7 +51,8 @@ final class SavedServicesFile {
     private final Registrations content;
     private final Supplier<SavedServices> whole;
     private final Journal journal;
-    private final List<Waiter> waiters = new ArrayList<>();
+    /** The saves that callers wait for, by the number of changes that each has to include. */
+    private final NavigableMap<Long, Promise<Void>> waiters = new TreeMap<>();
     /** Instances with unwritten changes, and whether their definition is among these. */
     private final Map<Registration, Boolean> unwritten = new LinkedHashMap<>();
     /** Whether the next save has to replace the file. */
@@ -74,9 +77,6 @@ final class SavedServicesFile {
     private volatile boolean lockedByOther;
     /** The open lock file; holds the lock until it is closed. */
     private volatile @Nullable FileChannel lock;
-
-    /** A caller that waits until its change is saved. */
-    private record Waiter(long change, Promise<Void> saved) {}
 
     SavedServicesFile(EventLoopExecutor loop, Path path, Registrations content, Supplier<SavedServices> whole) {
         this.whole = whole;
@@ -221,8 +221,7 @@ final class SavedServicesFile {
         if (savedChanges == changes) {
             return Future.succeededFuture();
         }
-        Promise<Void> saved = Promise.promise();
-        waiters.add(new Waiter(changes, saved));
+        Promise<Void> saved = waiters.computeIfAbsent(changes, absent -> Promise.promise());
         write();
         return saved.future();
     }
@@ -244,17 +243,11 @@ final class SavedServicesFile {
                         loop.cancel(retryTimer);
                         retryTimer = loop.after(RETRY_MS, this::saveOrWarn);
                     }
-                    List<Waiter> done = waiters.stream()
-                            .filter(waiter -> waiter.change() <= included)
-                            .toList();
-                    waiters.removeAll(done);
-                    for (Waiter waiter : done) {
-                        if (result.succeeded()) {
-                            waiter.saved().complete();
-                        } else {
-                            waiter.saved().fail(new NotSavedException(path, result.cause()));
-                        }
-                    }
+                    List<Promise<Void>> done =
+                            List.copyOf(waiters.headMap(included, true).values());
+                    waiters.headMap(included, true).clear();
+                    Throwable failure = result.failed() ? new NotSavedException(path, result.cause()) : null;
+                    done.forEach(saved -> saved.complete(null, failure));
                     write();
                 }));
     }

@@ -1,12 +1,12 @@
 package dev.rollcall.registry.local;
 
 import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.port.CompareAndRetry;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.port.KeyValue.Delete;
 import dev.rollcall.registry.port.KeyValue.Get;
 import dev.rollcall.registry.port.KeyValue.Op;
-import dev.rollcall.registry.port.KeyValue.Pair;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Collection;
@@ -23,6 +23,9 @@ final class StrayKeys {
     private static final long CALL_TIMEOUT_MS = 5_000;
     /** Their values are read, and each can have hundreds of kilobytes. */
     private static final int BATCH = 16;
+
+    private static final CompareAndRetry RETRY =
+            new CompareAndRetry(10, () -> new IllegalStateException("the keys keep changing"));
 
     private final EventLoopExecutor loop;
     private final KeyValue store;
@@ -55,39 +58,36 @@ final class StrayKeys {
     }
 
     private void deleteNext(Promise<Void> all) {
-        long id = lease.getAsLong();
-        if (id == 0 || unwanted.isEmpty()) {
+        if (lease.getAsLong() == 0 || unwanted.isEmpty()) {
             unwanted.clear();
             all.complete();
             return;
         }
         List<String> keys = unwanted.stream().limit(BATCH).toList();
-        Future<Boolean> unchanged = store.txn(
-                        List.of(), keys.stream().<Op>map(Get::new).toList(), List.of())
-                .compose(read -> deleteUnchanged(read.found().stream()
-                        .filter(pair -> pair.lease() == id && unwanted.contains(pair.key()))
-                        .toList()));
-        loop.withTimeout(CALL_TIMEOUT_MS, unchanged).onComplete(result -> {
+        loop.withTimeout(CALL_TIMEOUT_MS, RETRY.run(() -> deleteAttached(keys))).onComplete(result -> {
             if (result.failed()) {
                 LOG.debug("cannot delete {}: {}", keys, String.valueOf(result.cause()));
                 unwanted.clear();
-            } else if (result.result()) {
-                keep(keys);
             }
+            keep(keys);
             deleteNext(all);
         });
     }
 
-    private Future<Boolean> deleteUnchanged(List<Pair> pairs) {
-        if (pairs.isEmpty()) {
-            return Future.succeededFuture(true);
-        }
-        return store.txn(
-                        pairs.stream()
-                                .map(pair -> new Compare(pair.key(), pair.modRevision()))
-                                .toList(),
-                        pairs.stream().<Op>map(pair -> new Delete(pair.key())).toList(),
-                        List.of())
-                .map(KeyValue.TxnResult::succeeded);
+    private Future<Boolean> deleteAttached(List<String> keys) {
+        List<Op> reads = keys.stream().<Op>map(Get::new).toList();
+        return store.txn(List.of(), reads, List.of()).compose(read -> {
+            List<Compare> unchanged = read.found().stream()
+                    .filter(pair -> pair.lease() != 0 && pair.lease() == lease.getAsLong())
+                    .filter(pair -> unwanted.contains(pair.key()))
+                    .map(pair -> new Compare(pair.key(), pair.modRevision()))
+                    .toList();
+            List<Op> deletes =
+                    unchanged.stream().<Op>map(key -> new Delete(key.key())).toList();
+            return deletes.isEmpty()
+                    ? Future.succeededFuture(false)
+                    : store.txn(unchanged, deletes, List.of())
+                            .compose(result -> CompareAndRetry.ifWritten(result.succeeded(), true));
+        });
     }
 }

@@ -3,7 +3,6 @@ package dev.rollcall.registry.table;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import io.vertx.core.Future;
@@ -64,14 +63,11 @@ public final class InstancePages {
     private List<ServiceView> views(List<Pair> pairs) {
         Map<String, List<Instance>> services = new LinkedHashMap<>();
         for (Pair pair : pairs) {
-            try {
-                if (candidates.test(pair.value())) {
-                    Instance instance = InstanceRecord.decode(pair.key(), pair.value());
-                    services.computeIfAbsent(instance.service(), name -> new ArrayList<>())
-                            .add(instance);
-                }
-            } catch (InvalidServiceException invalid) {
-                // The agents that hold its service report it.
+            Instance instance =
+                    candidates.test(pair.value()) ? InstanceRecord.decodeOrNull(pair.key(), pair.value()) : null;
+            if (instance != null) {
+                services.computeIfAbsent(instance.service(), name -> new ArrayList<>())
+                        .add(instance);
             }
         }
         return services.entrySet().stream()

@@ -4,7 +4,6 @@ import dev.rollcall.net.store.KeyMirror;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import java.util.List;
@@ -100,16 +99,11 @@ final class TakenAddresses implements KeyMirror.Listener<Change>, KeyMirror.Load
     }
 
     private void compare(Pair pair) {
-        Instance other;
-        try {
-            other = InstanceRecord.decode(pair.key(), pair.value());
-        } catch (InvalidServiceException reportedByVoters) {
+        Instance other = InstanceRecord.decodeOrNull(pair.key(), pair.value());
+        if (other == null || table.model().snapshot().holds(other.service())) {
             return;
         }
         String address = other.hostPort();
-        if (table.model().snapshot().holds(other.service())) {
-            return;
-        }
         boolean ofSameAgent = protection.addressTaken(
                 address, lost -> !lost.agent().id().equals(other.agent().id()), nowMs());
         // An older record of the same agent has shared the port with the lost instance.

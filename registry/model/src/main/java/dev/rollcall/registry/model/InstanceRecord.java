@@ -4,6 +4,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.Map;
 import org.apiguardian.api.API;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes and decodes the store keys and JSON values of instances. Endpoint keys use the layout that etcd's gRPC naming
@@ -119,6 +120,15 @@ public final class InstanceRecord {
                                 .put("weight", instance.effectiveWeight())
                                 .put("tags", new JsonArray(instance.tags()))
                                 .put("meta", json(instance.meta())));
+    }
+
+    /** Like {@link #decode}, but returns null for an invalid record. The endpoint table logs those. */
+    public static @Nullable Instance decodeOrNull(String key, String value) {
+        try {
+            return decode(key, value);
+        } catch (InvalidServiceException invalid) {
+            return null;
+        }
     }
 
     /**
