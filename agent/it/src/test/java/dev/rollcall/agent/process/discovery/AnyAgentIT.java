@@ -84,11 +84,12 @@ class AnyAgentIT {
 
     private void awaitNodesAgreeWithAgents(int agent) {
         Await.until("Consul's nodes agree with /v1/agents", () -> {
-            Set<String> nodes = new JsonArray(ok(agent, "GET /v1/agent/members"))
+            Set<String> nodes = new JsonArray(ok(agent, "GET /v1/health/state/any"))
                     .stream()
                             .map(JsonObject.class::cast)
-                            .map(node ->
-                                    node.getString("Name") + (node.getInteger("Status") == 1 ? " alive" : " vanished"))
+                            .filter(check -> check.getString("CheckID").equals("serfHealth"))
+                            .map(check -> check.getString("Node")
+                                    + (check.getString("Status").equals("passing") ? " alive" : " vanished"))
                             .collect(Collectors.toSet());
             return nodes.equals(listed(agent, "/v1/agents").stream()
                     .map(row -> row.replaceFirst(" (voter|client)", ""))
