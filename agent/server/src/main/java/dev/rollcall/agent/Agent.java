@@ -316,8 +316,8 @@ public final class Agent {
                 calls,
                 connections);
         new LimitMetrics(metrics).gateway(gateway);
-        DiagnosticsRoutes diagnostics = new DiagnosticsRoutes(
-                created.discovery().gate()::requireRoot, config.log()::flags, ProcessLog::recentLines);
+        DiagnosticsRoutes diagnostics =
+                new DiagnosticsRoutes(created.discovery()::requireRoot, config.log()::flags, ProcessLog::recentLines);
         // A router has mutable state, so each event loop has its own.
         ThreadLocal<Router> routers = ThreadLocal.withInitial(() -> router(created, gateway, diagnostics));
         httpHandler = request -> routers.get().handle(request);
@@ -383,7 +383,7 @@ public final class Agent {
                 new OperatorRoutes.Parts(
                         config.hostNames(), created.health(), metrics, created.own(), created.probes()));
         diagnostics.mountOn(router);
-        MonitorRoute.mountOn(router, created.discovery().gate()::requireRoot);
+        MonitorRoute.mountOn(router, created.discovery()::requireRoot);
         new ReloadRoutes(reloader, created.discovery().gate()).mountOn(router);
         created.discovery().mountOn(router);
         gateway.mountOn(router);

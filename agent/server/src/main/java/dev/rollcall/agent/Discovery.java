@@ -5,7 +5,6 @@ import dev.rollcall.agent.access.Gate;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.catalog.RegistryCapacity;
-import dev.rollcall.agent.catalog.VoterClient;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.ConfiguredRole;
@@ -22,6 +21,8 @@ import dev.rollcall.agent.http.consul.kv.KvRoutes;
 import dev.rollcall.agent.http.discovery.AgentView;
 import dev.rollcall.agent.http.discovery.DiscoveryRoutes;
 import dev.rollcall.agent.http.discovery.HistoryRoutes;
+import dev.rollcall.agent.http.request.ApiRequest;
+import dev.rollcall.agent.http.request.VoterClient;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.net.HostAddress;
@@ -38,7 +39,6 @@ import dev.rollcall.registry.history.History;
 import dev.rollcall.registry.local.Handover;
 import dev.rollcall.registry.local.LocalNode;
 import dev.rollcall.registry.local.LocalServicesOptions;
-import dev.rollcall.registry.local.NodeSettings;
 import dev.rollcall.registry.local.Reconfiguration;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.ServiceDefinition;
@@ -49,7 +49,7 @@ import dev.rollcall.registry.table.OnDemand;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.ext.web.Router;
-import java.util.ArrayList;
+import io.vertx.ext.web.RoutingContext;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -89,8 +89,7 @@ final class Discovery {
     /** Created by its first call, so that other agents load none of its classes. */
     private volatile @Nullable XdsService xds;
 
-    private volatile List<ServiceDefinition> configured;
-    private volatile NodeSettings nodeSettings;
+    private volatile ServiceSource.Configured configured;
 
     /** Address of this host as seen by other agents; a loopback address while it is unknown. */
     private volatile String hostAddress = "127.0.0.1";
@@ -105,7 +104,8 @@ final class Discovery {
             AgentRole role,
             StatusProbes probes,
             long maxConnections) {
-        this.configured = config.discovery().services();
+        this.configured = new ServiceSource.Configured(
+                config.discovery().services(), config.discovery().node());
         this.protection = config.discovery().protection();
         this.dns = dns;
         this.vertx = vertx;
@@ -116,14 +116,7 @@ final class Discovery {
         HeapShares heap = HeapShares.ofThisProcess();
         OwnUsers users = new OwnUsers(role, config.auth());
         this.own = users.agent();
-        this.gate = new Gate(
-                vertx,
-                new AccessPolicy(
-                        config.auth().anonymous(),
-                        config.auth().readPermission(),
-                        config.tls().userNames()),
-                users.users(),
-                metrics);
+        this.gate = new Gate(vertx, policy(config), users.users(), metrics);
         this.capacity =
                 new RegistryCapacity(agentId, role::holdsStore, () -> registry().table());
         KeyValue store = new EtcdKeyValue(new EtcdClient(vertx, capacity.guard(own)), role::dataAgeMs, role::spreadMs);
@@ -136,22 +129,8 @@ final class Discovery {
                 .authentication()
                 .listen(enabled ->
                         registry.services().setAgentUser(enabled ? users.users().name() : ""));
-        registry.table().withMaxBytes(heap.tableBytes(mayHoldStore));
-        if (config.identity().role() != ConfiguredRole.VOTER) {
-            registry.table()
-                    .onDemand(new OnDemand(
-                            () -> !role.holdsStore(),
-                            config.discovery().holdUsedOnly(),
-                            config.discovery().heldServices(),
-                            config.storage().dataDir().resolve(USED_SERVICES)));
-        }
-        this.catalog = new Catalog(
-                vertx,
-                registry.table(),
-                config.discovery().catalog(),
-                heap.catalogBytes() / Catalog.INSTANCE_BYTES,
-                new VoterClient(
-                        vertx, role::upstream, config.tls().members(), heap.forwardedQueries(), users::lookupToken));
+        limitTable(registry.table(), config, role);
+        this.catalog = catalog(vertx, config, role, users, registry.table());
         HeapPool pool = HeapPool.ofThisProcess();
         pool.add(Part.TABLE, registry.table()::heapBytes);
         pool.add(Part.REGISTRATIONS, registry.services()::heapBytes);
@@ -159,8 +138,7 @@ final class Discovery {
         this.history = new History(vertx, store, agentId, mayHoldStore, registry.table());
         MemberList members = new MemberList(own, probes);
         LocalNode node = registry.services().node();
-        this.nodeSettings = config.discovery().node();
-        node.configure(nodeSettings)
+        node.configure(configured.node())
                 .onFailure(cause -> log.error(
                         "the configured metadata and checks of the node are not in use: {}", cause.getMessage()));
         Supplier<Nodes.Host> self = () -> new Nodes.Host(agentId, hostAddress, Nodes.Agent.ALIVE, node.state(), 0);
@@ -188,12 +166,29 @@ final class Discovery {
                 datacenter,
                 blockingQueries,
                 heap.consulValueBytes());
+        AgentInfo info = info(config, role, self, members);
+        this.routes = routes(config, role, info, blockingQueries, maxWaiting, new LimitMetrics(metrics));
+        xdsMetrics(metrics);
+    }
+
+    /** Creates the HTTP adapters, and the metrics of all limits. */
+    private List<Consumer<Router>> routes(
+            AgentConfig config,
+            AgentRole role,
+            AgentInfo info,
+            BlockingQueries blockingQueries,
+            long maxWaiting,
+            LimitMetrics limits) {
         DiscoveryRoutes lists = new DiscoveryRoutes(
                 registry,
                 catalog,
-                dns.serve(registry.table(), catalog.names(operations.nodes()), datacenter, gate.readableByDns(vertx)),
+                dns.serve(
+                        registry.table(),
+                        catalog.names(operations.nodes()),
+                        info.datacenter(),
+                        gate.readableByDns(vertx)),
                 new AgentView(
-                        agentId,
+                        info.name(),
                         config.identity().role().name().toLowerCase(Locale.ROOT),
                         role::upstream,
                         role::holdsStore,
@@ -207,25 +202,10 @@ final class Discovery {
                 operations.external(),
                 operations.nodes(),
                 catalog,
-                new AgentInfo(
-                        agentId,
-                        config.identity().hostName(),
-                        datacenter,
-                        role::holdsStore,
-                        self,
-                        members::get,
-                        config.discovery().dns().listen(),
-                        config.discovery().dns().domain()),
+                info,
                 blockingQueries,
                 gate);
-        this.routes = List.of(
-                lists::mountOn,
-                historyRoutes::mountOn,
-                consul::mountOn,
-                consulKeys::mountOn,
-                dns.httpRoute()::mountOn,
-                operations::mountOn);
-        LimitMetrics limits = new LimitMetrics(metrics);
+
         limits.discovery(lists, registry.services().checkProblems());
         limits.consul(consul, consulKeys, blockingQueries);
         limits.history(history, historyRoutes);
@@ -233,6 +213,16 @@ final class Discovery {
         limits.table(registry.table());
         limits.capacity(registry.table(), capacity, role::holdsStore);
         limits.protection(registry.table());
+        return List.of(
+                lists::mountOn,
+                historyRoutes::mountOn,
+                consul::mountOn,
+                consulKeys::mountOn,
+                dns.httpRoute()::mountOn,
+                operations::mountOn);
+    }
+
+    private void xdsMetrics(Metrics metrics) {
         metrics.gauge("rollcall_xds_streams", "Open xDS streams.", () -> xds == null ? 0 : xds.streams());
         metrics.gauge(
                 "rollcall_xds_subscription_bytes",
@@ -246,6 +236,49 @@ final class Discovery {
                 "rollcall_xds_rejections_total",
                 "Responses that an xDS client has rejected (NACKs).",
                 () -> xds == null ? 0 : (double) xds.rejections());
+    }
+
+    private static AccessPolicy policy(AgentConfig config) {
+        return new AccessPolicy(
+                config.auth().anonymous(),
+                config.auth().readPermission(),
+                config.tls().userNames());
+    }
+
+    private static Catalog catalog(
+            Vertx vertx, AgentConfig config, AgentRole role, OwnUsers users, EndpointTable table) {
+        HeapShares heap = HeapShares.ofThisProcess();
+        return new Catalog(
+                vertx,
+                table,
+                config.discovery().catalog(),
+                heap.catalogBytes() / Catalog.INSTANCE_BYTES,
+                new VoterClient(
+                        vertx, role::upstream, config.tls().members(), heap.forwardedQueries(), users::lookupToken));
+    }
+
+    private static AgentInfo info(AgentConfig config, AgentRole role, Supplier<Nodes.Host> self, MemberList members) {
+        return new AgentInfo(
+                config.identity().agentId(),
+                config.identity().hostName(),
+                config.discovery().datacenter(),
+                role::holdsStore,
+                self,
+                members::get,
+                config.discovery().dns().listen(),
+                config.discovery().dns().domain());
+    }
+
+    private static void limitTable(EndpointTable table, AgentConfig config, AgentRole role) {
+        table.withMaxBytes(
+                HeapShares.ofThisProcess().tableBytes(config.identity().role() != ConfiguredRole.CLIENT));
+        if (config.identity().role() != ConfiguredRole.VOTER) {
+            table.onDemand(new OnDemand(
+                    () -> !role.holdsStore(),
+                    config.discovery().holdUsedOnly(),
+                    config.discovery().heldServices(),
+                    config.storage().dataDir().resolve(USED_SERVICES)));
+        }
     }
 
     private static Registry registry(Vertx vertx, AgentConfig config, KeyValue store, KeyValue lookups) {
@@ -303,6 +336,10 @@ final class Discovery {
         return gate;
     }
 
+    Future<Void> requireRoot(RoutingContext context) {
+        return gate.requireRoot(ApiRequest.of(context));
+    }
+
     History history() {
         return history;
     }
@@ -346,24 +383,11 @@ final class Discovery {
         }
     }
 
-    /** Replaces the settings of the node and the configured services, or fails and keeps both. */
     Future<Reconfiguration> reconfigure(ServiceSource.Configured next) {
-        LocalNode node = registry.services().node();
-        NodeSettings before = nodeSettings;
-        return node.configure(next.node())
-                .compose(accepted -> registry.services()
-                        .reconfigure(next.services())
-                        .recover(cause -> node.configure(before).transform(undone -> Future.failedFuture(cause))))
-                .map(done -> {
-                    configured = next.services();
-                    nodeSettings = next.node();
-                    ownAddresses.addAll(ownAddresses(next.services()));
-                    List<String> changed = new ArrayList<>(done.changed());
-                    if (!before.equals(next.node())) {
-                        changed.add("node");
-                    }
-                    return new Reconfiguration(done.added(), changed, done.removed());
-                });
+        return operations.registrar().reconfigure(configured.node(), next).onSuccess(done -> {
+            configured = next;
+            ownAddresses.addAll(ownAddresses(next.services()));
+        });
     }
 
     /** Drains and deregisters the services and leaves the list of agents, or hands them over. Never fails. */
@@ -405,11 +429,11 @@ final class Discovery {
             return;
         }
         // An interface can get its address after the start of the agent.
-        ownAddresses.addAll(ownAddresses(configured));
+        ownAddresses.addAll(ownAddresses(configured.services()));
         for (String given : ownAddresses) {
             registry.services().replaceAddress(given, HostAddress.isUnassigned(given) ? address : given);
         }
-        for (ServiceDefinition service : configured) {
+        for (ServiceDefinition service : configured.services()) {
             String serviceAddress = service.address();
             if (serviceAddress != null && HostAddress.isLoopback(serviceAddress)) {
                 log.warn(

@@ -111,6 +111,19 @@ class AgentRulesTest {
                     "dev.rollcall.storage.sqlite..",
                     "dev.rollcall.raft..");
 
+    @ArchTest
+    static final ArchRule DISCOVERY_KNOWS_NO_HTTP_SERVER = noClasses()
+            .that()
+            .resideInAnyPackage(
+                    AGENT + "access..",
+                    AGENT + "catalog..",
+                    AGENT + "definition..",
+                    AGENT + "keyvalue..",
+                    AGENT + "registration..")
+            .should()
+            .dependOnClassesThat()
+            .haveNameMatching("io[.]vertx[.](ext[.]web[.]|core[.]http[.]HttpServer).*");
+
     /** There is one of each per response. */
     @ArchTest
     static final ArchRule ONLY_THE_CLIENT_PORT_SETS_END_HANDLERS_OF_RESPONSES = noClasses()

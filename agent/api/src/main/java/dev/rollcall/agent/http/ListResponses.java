@@ -146,4 +146,11 @@ public final class ListResponses {
         }
         return stream.write(parts.next(), !parts.hasNext());
     }
+
+    /** Marks a response if its list is incomplete. */
+    public static void markIncomplete(RoutingContext context, boolean incomplete) {
+        if (incomplete) {
+            context.response().putHeader("X-Rollcall-Incomplete", "true");
+        }
+    }
 }

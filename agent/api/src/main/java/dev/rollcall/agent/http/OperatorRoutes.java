@@ -54,7 +54,7 @@ public final class OperatorRoutes {
         MetricsPage description = new MetricsPage(vertx, OperatorRoutes::readOpenApi);
         router.get("/v1/openapi.json")
                 .method(HttpMethod.HEAD)
-                .failureHandler(context -> RequestFailures.respond(context, 0, Problem::send))
+                .failureHandler(context -> RequestFailures.respond(context, context.failure(), 0, Problem::send))
                 .handler(context -> openApi(description, context));
         router.route("/v1/openapi.json").handler(AllowedMethods.refuse("GET, HEAD", Problem::send));
         router.errorHandler(404, context -> Problem.send(context, 404, "unknown path " + context.normalizedPath()));

@@ -27,8 +27,7 @@ public final class RequestFailures {
      *
      * @param maxBodyBytes limit that the request body was read with
      */
-    public static void respond(RoutingContext context, int maxBodyBytes, ErrorResponse response) {
-        Throwable cause = context.failure();
+    public static void respond(RoutingContext context, Throwable cause, int maxBodyBytes, ErrorResponse response) {
         int status = context.statusCode();
         if (cause instanceof RejectedException rejected) {
             response.send(context, rejected.status(), String.valueOf(rejected.getMessage()));

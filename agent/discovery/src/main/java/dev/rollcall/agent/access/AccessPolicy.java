@@ -1,9 +1,6 @@
 package dev.rollcall.agent.access;
 
-import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.agent.net.RelayHeaders;
-import io.vertx.core.http.HttpServerRequest;
-import io.vertx.core.net.SocketAddress;
 import java.util.function.Predicate;
 
 /**
@@ -24,16 +21,7 @@ public record AccessPolicy(Hosts anonymous, boolean readPermission, boolean user
         ALL
     }
 
-    /** Whether a request without credentials acts as the user of the agent. */
-    boolean trusts(HttpServerRequest request) {
-        SocketAddress remote = request.connection().remoteAddress();
-        String host = remote == null ? null : remote.hostAddress();
-        boolean local =
-                host == null ? request.connection().localAddress().isDomainSocket() : HostAddress.isLoopback(host);
-        return trusts(local, request.headers()::contains);
-    }
-
-    /** @param hasHeader gets names in lower case */
+    /** Whether a request without credentials acts as the user of the agent. Header names are in lower case. */
     boolean trusts(boolean local, Predicate<String> hasHeader) {
         return anonymous == Hosts.LOCAL ? local && !RelayHeaders.isRelayed(hasHeader) : anonymous == Hosts.ALL;
     }

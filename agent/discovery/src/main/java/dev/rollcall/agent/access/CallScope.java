@@ -53,7 +53,7 @@ public final class CallScope {
 
     /** Counts and logs that the call has asked for a service that it may not read. */
     public void noteDenial(String service) {
-        var unused = Gate.denial(request, lastRights, Rights.Action.READ, service);
+        var unused = Objects.requireNonNull(gate).denial(request, lastRights, Rights.Action.READ, service);
     }
 
     /** Returns the status of a call that {@link #readable} has refused. */

@@ -5,6 +5,7 @@ import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.grpc.ServerCall;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.registry.local.RegistrationRefusedException;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -14,9 +15,6 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.http.HttpServerRequest;
-import io.vertx.ext.web.Route;
-import io.vertx.ext.web.RoutingContext;
 import java.time.InstantSource;
 import java.util.Collection;
 import java.util.Objects;
@@ -31,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 public final class Gate {
     private static final String FLAG = "--anonymous-hosts";
 
+    final Vertx vertx;
     private final AccessPolicy policy;
     private final AgentUsers users;
     private final Identities identities;
@@ -38,6 +37,7 @@ public final class Gate {
     private final ToleratedRequests tolerated = new ToleratedRequests(InstantSource.system());
 
     public Gate(Vertx vertx, AccessPolicy policy, AgentUsers users, Metrics metrics) {
+        this.vertx = vertx;
         this.policy = policy;
         this.users = users;
         this.identities = new Identities(vertx, users);
@@ -48,34 +48,20 @@ public final class Gate {
                 identities::size);
     }
 
-    /** An HTTP request or a gRPC call. */
-    interface Request {
-        Caller caller();
-
-        /** Whether it acts as the user of this agent if it has no credentials. */
-        boolean isTrusted();
-
-        /** Counts and logs a refusal. */
-        RejectedException refuse(int status, String user, String reason);
+    /**
+     * An HTTP request or a gRPC call.
+     *
+     * @param isTrusted whether it acts as the user of this agent if it has no credentials
+     * @param challenge asks the client for credentials
+     */
+    record Request(Caller caller, boolean isTrusted, String route, Runnable challenge) {
+        boolean actsAsAgent() {
+            return isTrusted && !caller.hasCredentials();
+        }
     }
 
-    private Request request(RoutingContext context) {
-        return new Request() {
-            @Override
-            public Caller caller() {
-                return Gate.this.caller(context);
-            }
-
-            @Override
-            public boolean isTrusted() {
-                return policy.trusts(context.request());
-            }
-
-            @Override
-            public RejectedException refuse(int status, String user, String reason) {
-                return Gate.this.refuse(context, status, user, reason);
-            }
-        };
+    private Request request(ApiRequest http) {
+        return new Request(caller(http), policy.trusts(http.isLocal(), http::hasHeader), http.route(), http::challenge);
     }
 
     /** Returns the services that a gRPC call may read. */
@@ -84,23 +70,7 @@ public final class Gate {
         Caller caller = given.token() == null ? given : Caller.ofGrpc(headers, call.remoteAddress(), null);
         boolean trusted = policy.trusts(call.isLocal(), name -> headers.contains(name));
         String path = headers.path().toString();
-        return new CallScope(policy.readPermission() ? this : null, new Request() {
-            @Override
-            public Caller caller() {
-                return caller;
-            }
-
-            @Override
-            public boolean isTrusted() {
-                return trusted;
-            }
-
-            @Override
-            public RejectedException refuse(int status, String user, String reason) {
-                refusals.add(status, path, caller.address(), () -> Future.succeededFuture(user), reason);
-                return new RejectedException(status, reason);
-            }
-        });
+        return new CallScope(policy.readPermission() ? this : null, new Request(caller, trusted, path, () -> {}));
     }
 
     public boolean isAuthenticationEnabled() {
@@ -115,13 +85,13 @@ public final class Gate {
         return tolerated;
     }
 
-    public Caller caller(RoutingContext context) {
-        return Caller.ofDiscovery(context.request(), policy.userNames());
+    public Caller caller(ApiRequest http) {
+        return http.caller(policy.userNames());
     }
 
     /** Whether a request has no credentials, and acts as the user of this agent. */
-    public boolean actsAsAgent(RoutingContext context) {
-        return !caller(context).hasCredentials() && policy.trusts(context.request());
+    public boolean actsAsAgent(ApiRequest http) {
+        return request(http).actsAsAgent();
     }
 
     String agentName() {
@@ -129,46 +99,30 @@ public final class Gate {
     }
 
     /** Handler of routes that change something: identifies the caller before the body is read, for {@link Permit#of}. */
-    public void identifyWriter(RoutingContext context) {
+    public void identifyWriter(ApiRequest http) {
+        Request request = request(http);
         // The store checks what the agent writes. It must be able to drain and remove a service that the store denies.
         Future<Rights> caller =
-                actsAsAgent(context) ? Future.succeededFuture(GrantedRights.UNLIMITED) : rights(context, true);
-        proceed(context, caller.map(rights -> new Permit(this, context, rights).attach()));
+                request.actsAsAgent() ? Future.succeededFuture(GrantedRights.UNLIMITED) : rights(request, true);
+        http.proceed(caller.map(rights -> http.attach(new Permit(this, request, rights))));
     }
 
     /** Handler of reads that the store checks itself: refuses a caller that needs credentials and has none. */
-    public void identifyReader(RoutingContext context) {
-        proceed(context, rights(context, false));
+    public void identifyReader(ApiRequest http) {
+        http.proceed(rights(request(http), false));
     }
 
-    /** Makes a route of lookups identify its caller if they need read permission, for {@link ReadScope#of}. */
-    public Route guardLookups(Route route) {
-        return !policy.readPermission()
-                ? route
-                : route.handler(context ->
-                        proceed(context, rights(context, false).map(rights -> new ReadScope(this, context).attach())));
-    }
-
-    /** Passes a request to its next handler, or fails it. */
-    private static void proceed(RoutingContext context, Future<?> identified) {
-        HttpServerRequest request = context.request();
-        if (!identified.isComplete() && !request.isEnded()) {
-            // The reader of the body resumes it. Without one, the body is dropped.
-            request.pause();
-            context.addHeadersEndHandler(sent -> {
-                if (!request.isEnded()) {
-                    request.resume();
-                }
-            });
+    /** Handler of lookups: identifies the caller if they need read permission, for {@link ReadScope#of}. */
+    public void identifyLookup(ApiRequest http) {
+        if (!policy.readPermission()) {
+            http.proceed(Future.succeededFuture());
+            return;
         }
-        identified.onComplete(known -> context.next(), context::fail);
+        Request request = request(http);
+        http.proceed(rights(request, false).map(rights -> http.attach(new ReadScope(this, request, http::isOver))));
     }
 
     /** Fails with a {@link RejectedException} unless the request has valid credentials or needs none. */
-    Future<Rights> rights(RoutingContext context, boolean forChange) {
-        return rights(request(context), forChange);
-    }
-
     Future<Rights> rights(Request request, boolean forChange) {
         return find(request, forChange)
                 .transform((rights, cause) -> cause == null && rights != GrantedRights.NONE
@@ -192,7 +146,8 @@ public final class Gate {
     }
 
     private RejectedException withoutCredentials(Request request) {
-        return request.refuse(
+        return refuse(
+                request,
                 401,
                 "",
                 "authentication is enabled: send a token (Authorization: Bearer, X-Consul-Token) or the certificate of a user."
@@ -203,10 +158,6 @@ public final class Gate {
     }
 
     /** Returns the response to an error of the store about the caller. */
-    RejectedException failure(RoutingContext context, Throwable cause) {
-        return failure(request(context), cause);
-    }
-
     RejectedException failure(Request request, Throwable cause) {
         if (cause instanceof RejectedException rejected) {
             return rejected;
@@ -214,20 +165,23 @@ public final class Gate {
         int status = StoreErrors.status(cause);
         String name = Objects.toString(request.caller().commonName(), "");
         if (!name.isEmpty() && EtcdError.USER_EMPTY.matches(cause)) {
-            return request.refuse(
+            return refuse(
+                    request,
                     401,
                     name,
                     "this agent has no --agent-user, so it cannot ask for the permissions of a certificate: send a token");
         }
         if (status == 401 && name.isEmpty()) {
-            return request.refuse(
+            return refuse(
+                    request,
                     401,
                     "",
                     "the token is unknown, revoked or expired (" + cause.getMessage()
                             + "): log in again, or see 'rollcall token create'");
         }
         return status == 401 || status == 403
-                ? request.refuse(
+                ? refuse(
+                        request,
                         403,
                         name,
                         "the store refuses "
@@ -237,42 +191,30 @@ public final class Gate {
                         503, "the permissions cannot be checked (" + cause.getMessage() + "): try again");
     }
 
-    RejectedException refuse(RoutingContext context, int status, String user, String reason) {
-        HttpServerRequest request = context.request();
-        refusals.add(
-                status,
-                route(request),
-                String.valueOf(request.remoteAddress()),
-                () -> Future.succeededFuture(user),
-                reason);
-        if (status == 401 && !context.response().headWritten()) {
-            context.response().putHeader("WWW-Authenticate", "Bearer");
+    /** Counts and logs a refusal. */
+    RejectedException refuse(Request request, int status, String user, String reason) {
+        refusals.add(status, request.route(), request.caller().address(), () -> Future.succeededFuture(user), reason);
+        if (status == 401) {
+            request.challenge().run();
         }
         return new RejectedException(status, reason);
     }
 
-    static String route(HttpServerRequest request) {
-        return request.method() + " " + request.path();
-    }
-
     /** Fails unless the rights allow an action on all these services. */
-    Future<Void> require(RoutingContext context, Rights rights, Rights.Action action, Collection<String> services) {
+    Future<Void> require(Request request, Rights rights, Rights.Action action, Collection<String> services) {
         return rights.select(action, services)
-                .recover(cause -> Future.failedFuture(failure(context, cause)))
+                .recover(cause -> Future.failedFuture(failure(request, cause)))
                 .compose(allowed -> services.stream()
                         .filter(allowed.negate())
                         .findFirst()
-                        .map(service -> Future.<Void>failedFuture(denial(context, rights, action, service)))
+                        .map(service -> Future.<Void>failedFuture(denial(request, rights, action, service)))
                         .orElseGet(Future::succeededFuture));
     }
 
-    RejectedException denial(RoutingContext context, Rights rights, Rights.Action action, String service) {
-        return denial(request(context), rights, action, service);
-    }
-
-    static RejectedException denial(Request request, Rights rights, Rights.Action action, String service) {
+    RejectedException denial(Request request, Rights rights, Rights.Action action, String service) {
         String verb = action == Rights.Action.READ ? "read" : "write";
-        return request.refuse(
+        return refuse(
+                request,
                 403,
                 rights.user(),
                 "Permission denied: " + (rights.user().isEmpty() ? "the user" : "user " + rights.user()) + " needs "
@@ -303,8 +245,9 @@ public final class Gate {
     }
 
     /** Returns which services a request may write, and so see the targets and outputs of their checks. Never fails. */
-    public Future<Predicate<String>> owned(RoutingContext context, Collection<String> services) {
-        return (actsAsAgent(context) ? Future.succeededFuture(GrantedRights.UNLIMITED) : find(request(context), false))
+    public Future<Predicate<String>> owned(ApiRequest http, Collection<String> services) {
+        Request request = request(http);
+        return (request.actsAsAgent() ? Future.succeededFuture(GrantedRights.UNLIMITED) : find(request, false))
                 .compose(rights -> rights.select(Rights.Action.WRITE, services))
                 .recover(cause -> Future.succeededFuture(service -> false));
     }
@@ -333,32 +276,27 @@ public final class Gate {
      * Fails unless the caller has the role {@code root}. No host is trusted without credentials. If an agent without a store
      * has responded, nothing is assumed about authentication, because the store exists.
      */
-    public Future<Void> requireRoot(RoutingContext context) {
+    public Future<Void> requireRoot(ApiRequest http) {
+        Request request = request(http);
         return identities
-                .of(caller(context), true)
-                .compose(rights -> {
-                    if (rights == GrantedRights.UNLIMITED
-                            && !users.authentication().isKnown()
-                            && identities.wasReferred()) {
-                        return Future.failedFuture(EtcdError.NOT_SUPPORTED_FOR_LEARNER.exception());
-                    }
-                    return rights == GrantedRights.NONE
-                            ? Future.failedFuture(
-                                    refuse(
-                                            context,
-                                            401,
-                                            "",
-                                            "authentication is enabled: send the token or the certificate of a user with the role root"))
-                            : rights.isRoot()
-                                    .compose(root -> root
-                                            ? Future.<Void>succeededFuture()
-                                            : Future.failedFuture(refuse(
-                                                    context,
-                                                    403,
-                                                    rights.user(),
-                                                    "only users with the role root may read this")));
-                })
-                .recover(cause -> Future.failedFuture(failure(context, cause)));
+                .of(request.caller(), true)
+                .compose(rights -> requireRoot(request, rights))
+                .recover(cause -> Future.failedFuture(failure(request, cause)));
+    }
+
+    private Future<Void> requireRoot(Request request, Rights rights) {
+        if (rights == GrantedRights.UNLIMITED && !users.authentication().isKnown() && identities.wasReferred()) {
+            return Future.failedFuture(EtcdError.NOT_SUPPORTED_FOR_LEARNER.exception());
+        }
+        if (rights == GrantedRights.NONE) {
+            String advice = "authentication is enabled: send the token or the certificate of a user with the role root";
+            throw refuse(request, 401, "", advice);
+        }
+        return rights.isRoot()
+                .compose(root -> root
+                        ? Future.succeededFuture()
+                        : Future.failedFuture(
+                                refuse(request, 403, rights.user(), "only users with the role root may read this")));
     }
 
     /** Returns the recorder of the refusals that the store decides. */

@@ -1,10 +1,10 @@
 package dev.rollcall.agent.access;
 
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.registry.check.CheckView;
 import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.local.LocalServices;
 import io.vertx.core.Future;
-import io.vertx.ext.web.RoutingContext;
 import java.util.List;
 
 /** The services of this agent as a request may see them. */
@@ -12,13 +12,13 @@ public final class LocalViews {
     private LocalViews() {}
 
     /** Returns those that the request may read. The checks of those that it may not write lack targets, notes and outputs. */
-    public static Future<List<LocalService>> of(RoutingContext context, LocalServices services, Gate gate) {
+    public static Future<List<LocalService>> of(ApiRequest request, LocalServices services, Gate gate) {
         // The caller first: that can show that authentication is enabled, which changes the records.
-        return gate.owned(context, List.of())
+        return gate.owned(request, List.of())
                 .compose(identified -> services.list())
-                .compose(all -> ReadScope.of(context).filter(all, LocalViews::name))
+                .compose(all -> ReadScope.of(request).filter(all, LocalViews::name))
                 .compose(readable -> gate.owned(
-                                context, readable.stream().map(LocalViews::name).toList())
+                                request, readable.stream().map(LocalViews::name).toList())
                         .map(owned -> readable.stream()
                                 .map(local -> owned.test(name(local)) ? local : concealed(local))
                                 .toList()));

@@ -5,12 +5,12 @@ import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.registry.local.RegistrationRefusedException;
 import dev.rollcall.registry.local.StoreWriter;
 import dev.rollcall.registry.model.InstanceRecord;
 import io.vertx.core.Future;
-import io.vertx.ext.web.RoutingContext;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -20,29 +20,23 @@ import java.util.function.Supplier;
 
 /** What the caller of a request may change. Each check fails with a {@link RejectedException}. */
 public final class Permit {
-    private static final String KEY = Permit.class.getName();
 
     private static final String NODES_DENIED =
             "Permission denied: a change of a node needs write permission on rollcall/";
 
     private final Gate gate;
-    private final RoutingContext context;
+    private final Gate.Request request;
     private final Rights rights;
 
-    Permit(Gate gate, RoutingContext context, Rights rights) {
+    Permit(Gate gate, Gate.Request request, Rights rights) {
         this.gate = gate;
-        this.context = context;
+        this.request = request;
         this.rights = rights;
     }
 
-    Permit attach() {
-        context.put(KEY, this);
-        return this;
-    }
-
     /** Returns the permit of a request that has passed {@link Gate#identifyWriter}. */
-    public static Permit of(RoutingContext context) {
-        return Objects.requireNonNull(context.get(KEY), "the route does not identify its caller");
+    public static Permit of(ApiRequest http) {
+        return Objects.requireNonNull(http.attached(Permit.class), "the route does not identify its caller");
     }
 
     /** Returns the name for records and history; empty for the user of this agent. */
@@ -52,13 +46,13 @@ public final class Permit {
 
     /** Checks that the caller may write all these services. */
     public Future<Void> require(Collection<String> services) {
-        return gate.require(context, rights, Rights.Action.WRITE, services);
+        return gate.require(request, rights, Rights.Action.WRITE, services);
     }
 
     /** Returns the elements whose service the caller may write. */
     public <T> Future<List<T>> select(List<T> elements, Function<T, String> service) {
         return rights.select(Rights.Action.WRITE, elements.stream().map(service).toList())
-                .recover(cause -> Future.failedFuture(gate.failure(context, cause)))
+                .recover(cause -> Future.failedFuture(gate.failure(request, cause)))
                 .map(allowed -> elements.stream()
                         .filter(element -> allowed.test(service.apply(element)))
                         .toList());
@@ -83,6 +77,10 @@ public final class Permit {
                         .orElseGet(Future::succeededFuture));
     }
 
+    private RejectedException forbidden(String reason) {
+        return gate.refuse(request, 403, rights.user(), reason);
+    }
+
     /** The error names the service only if the caller may read it. */
     private <T> Future<T> deny(String service) {
         return rights.allows(Rights.Action.READ, service)
@@ -90,11 +88,8 @@ public final class Permit {
                 .compose(
                         readable -> Future.failedFuture(
                                 readable
-                                        ? gate.denial(context, rights, Rights.Action.WRITE, service)
-                                        : gate.refuse(
-                                                context,
-                                                403,
-                                                rights.user(),
+                                        ? gate.denial(request, rights, Rights.Action.WRITE, service)
+                                        : forbidden(
                                                 "Permission denied: this needs write permission for each service that it changes")));
     }
 
@@ -106,15 +101,12 @@ public final class Permit {
     /** Whether the caller may write all services, and so the nodes that they are on. */
     public Future<Boolean> ownsAll() {
         return rights.coversAll(Rights.Action.WRITE)
-                .recover(cause -> Future.failedFuture(gate.failure(context, cause)));
+                .recover(cause -> Future.failedFuture(gate.failure(request, cause)));
     }
 
     /** Checks {@link #ownsAll}. */
     public Future<Void> requireAll() {
-        return ownsAll()
-                .compose(all -> all
-                        ? Future.succeededFuture()
-                        : Future.failedFuture(gate.refuse(context, 403, rights.user(), NODES_DENIED)));
+        return ownsAll().compose(all -> all ? Future.succeededFuture() : Future.failedFuture(forbidden(NODES_DENIED)));
     }
 
     /** Checks {@link #ownsAgent}. */
@@ -124,12 +116,8 @@ public final class Permit {
 
     /** Returns the error for a request that needs {@link #ownsAgent}. */
     public RejectedException notOwnerOfAgent() {
-        return gate.refuse(
-                context,
-                403,
-                rights.user(),
-                "Permission denied: this needs the user of the agent, or write permission on "
-                        + InstanceRecord.INSTANCES);
+        return forbidden("Permission denied: this needs the user of the agent, or write permission on "
+                + InstanceRecord.INSTANCES);
     }
 
     /**
@@ -146,9 +134,9 @@ public final class Permit {
                     if (cause instanceof RegistrationRefusedException refused && refused.isDenied()) {
                         gate.refusals().registered(service, refused.reason());
                         return Future.failedFuture(gate.refuse(
-                                context,
+                                request,
                                 403,
-                                gate.actsAsAgent(context) ? gate.agentName() : rights.user(),
+                                request.actsAsAgent() ? gate.agentName() : rights.user(),
                                 "Permission denied: " + refused.reason()));
                     }
                     return Future.failedFuture(cause);
@@ -162,22 +150,22 @@ public final class Permit {
 
     /** Returns a writer like {@link #write} that any thread may use. If the store denies both users, the caller is refused. */
     public StoreWriter writer(String service) {
-        Caller caller = gate.caller(context);
+        Caller caller = request.caller();
         return writer(caller, () -> deniedToBoth(caller, service));
     }
 
     /** Like {@link #writer(String)}, for the records of nodes. */
     public StoreWriter nodeWriter() {
-        return writer(gate.caller(context), () -> NODES_DENIED);
+        return writer(request.caller(), () -> NODES_DENIED);
     }
 
     private StoreWriter writer(Caller caller, Supplier<String> denial) {
         return (conditions, operations) -> gate.writeFor(
                         caller,
-                        backend -> new EtcdKeyValue(new EtcdClient(context.vertx(), backend))
+                        backend -> new EtcdKeyValue(new EtcdClient(gate.vertx, backend))
                                 .txn(conditions, operations, List.of()))
                 .recover(cause -> Future.failedFuture(
-                        !StoreErrors.isDenied(cause) ? cause : gate.refuse(context, 403, userOrAgent(), denial.get())));
+                        !StoreErrors.isDenied(cause) ? cause : gate.refuse(request, 403, userOrAgent(), denial.get())));
     }
 
     private static String deniedToBoth(Caller caller, String service) {
@@ -190,6 +178,6 @@ public final class Permit {
 
     /** See {@link Gate#writeFor}. */
     public <T> Future<T> write(Function<Backend, Future<T>> write) {
-        return gate.writeFor(gate.caller(context), write);
+        return gate.writeFor(request.caller(), write);
     }
 }

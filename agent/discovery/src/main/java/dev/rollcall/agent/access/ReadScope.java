@@ -1,8 +1,11 @@
 package dev.rollcall.agent.access;
 
+import dev.rollcall.agent.call.Caller;
+import dev.rollcall.agent.http.request.ApiRequest;
 import io.vertx.core.Future;
-import io.vertx.ext.web.RoutingContext;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -12,27 +15,25 @@ import org.jspecify.annotations.Nullable;
  * {@link RejectedException}s.
  */
 public final class ReadScope {
-    private static final String KEY = ReadScope.class.getName();
     private static final long RECHECK_MS = 1_000;
 
+    private static final ReadScope OPEN =
+            new ReadScope(null, new Gate.Request(Caller.AGENT, true, "", () -> {}), () -> true);
+
     private final @Nullable Gate gate;
-    private final RoutingContext context;
+    private final Gate.Request request;
+    private final BooleanSupplier over;
 
     /** @param gate null if lookups are open */
-    ReadScope(@Nullable Gate gate, RoutingContext context) {
+    ReadScope(@Nullable Gate gate, Gate.Request request, BooleanSupplier over) {
         this.gate = gate;
-        this.context = context;
+        this.request = request;
+        this.over = over;
     }
 
-    ReadScope attach() {
-        context.put(KEY, this);
-        return this;
-    }
-
-    /** Returns the scope of a request to a route of {@link Gate#guardLookups}. */
-    public static ReadScope of(RoutingContext context) {
-        ReadScope scope = context.get(KEY);
-        return scope == null ? new ReadScope(null, context) : scope;
+    /** Returns the scope of a request that has passed {@link Gate#identifyLookup}. */
+    public static ReadScope of(ApiRequest http) {
+        return Objects.requireNonNullElse(http.attached(ReadScope.class), OPEN);
     }
 
     /** Whether lookups need no permission. */
@@ -46,8 +47,8 @@ public final class ReadScope {
         return restricting == null
                 ? read.get()
                 : restricting
-                        .rights(context, false)
-                        .compose(rights -> restricting.require(context, rights, Rights.Action.READ, List.of(service)))
+                        .rights(request, false)
+                        .compose(rights -> restricting.require(request, rights, Rights.Action.READ, List.of(service)))
                         .compose(permitted -> read.get());
     }
 
@@ -82,9 +83,9 @@ public final class ReadScope {
         return restricting == null
                 ? question.apply(GrantedRights.UNLIMITED)
                 : restricting
-                        .rights(context, false)
+                        .rights(request, false)
                         .compose(question)
-                        .recover(cause -> Future.failedFuture(restricting.failure(context, cause)));
+                        .recover(cause -> Future.failedFuture(restricting.failure(request, cause)));
     }
 
     /**
@@ -94,8 +95,8 @@ public final class ReadScope {
      */
     public void recheck(Supplier<Future<?>> check, Runnable revoked) {
         if (gate != null) {
-            context.vertx().setTimer(RECHECK_MS, id -> {
-                if (!context.response().ended() && !context.response().closed()) {
+            gate.vertx.setTimer(RECHECK_MS, id -> {
+                if (!over.getAsBoolean()) {
                     check.get().onComplete(valid -> recheck(check, revoked), cause -> revoked.run());
                 }
             });

@@ -8,6 +8,7 @@ import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.http.StoreErrors;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.registry.agents.AgentRecord;
 import dev.rollcall.registry.history.History;
 import dev.rollcall.storage.api.EtcdError;
@@ -15,10 +16,10 @@ import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
 import io.vertx.core.Future;
-import io.vertx.ext.web.RoutingContext;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Counts and logs the calls that the store refuses by itself: those of etcd's API and of Consul's keys. Thread-safe. */
 public final class StoreRefusals {
@@ -39,14 +40,13 @@ public final class StoreRefusals {
     }
 
     /** Counts and logs a request whose call the store has refused. */
-    public void noteFailure(RoutingContext context) {
-        Throwable cause = context.failure();
+    public void noteFailure(ApiRequest request, @Nullable Throwable cause) {
         if (cause != null && StoreErrors.isDenied(cause)) {
-            Caller caller = gate.caller(context);
+            Caller caller = gate.caller(request);
             note(
                     caller,
                     () -> caller.hasCredentials() ? identities.of(caller, false) : identities.ofReaderOrAgent(),
-                    Gate.route(context.request()),
+                    request.route(),
                     cause);
         }
     }

@@ -1,14 +1,15 @@
 package dev.rollcall.agent.access;
 
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.net.text.PlainText;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import io.vertx.ext.web.RoutingContext;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -22,7 +23,6 @@ public final class ToleratedRequests {
     static final int MAX_WARNINGS = 32;
 
     private static final Logger LOG = LoggerFactory.getLogger(ToleratedRequests.class);
-    private static final String KEY = ToleratedRequests.class.getName();
     private static final Set<Integer> REFUSED = Set.of(400, 401, 403);
     private static final int MAX_TEXT = 300;
     private static final Duration KEPT = Duration.ofDays(1);
@@ -39,17 +39,12 @@ public final class ToleratedRequests {
         this.clock = clock;
     }
 
-    /** Lets the later handlers of a request use {@link #of}. */
-    public void attach(RoutingContext context) {
-        context.put(KEY, this);
-    }
-
-    /** Returns the receiver of the warnings of a request. They count unless the request is refused. */
-    public static Consumer<String> of(RoutingContext context) {
-        ToleratedRequests tolerated = context.get(KEY);
-        return text -> context.addHeadersEndHandler(ended -> {
-            if (!REFUSED.contains(context.response().getStatusCode())) {
-                tolerated.add(text, String.valueOf(context.request().remoteAddress()));
+    /** Returns the receiver of the warnings of a request that has this object attached. They count unless the request is refused. */
+    public static Consumer<String> of(ApiRequest request) {
+        ToleratedRequests tolerated = Objects.requireNonNull(request.attached(ToleratedRequests.class));
+        return text -> request.onStatus(status -> {
+            if (!REFUSED.contains(status)) {
+                tolerated.add(text, request.caller(false).address());
             }
         });
     }

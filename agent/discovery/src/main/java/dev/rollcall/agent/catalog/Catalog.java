@@ -5,6 +5,9 @@ import dev.rollcall.agent.catalog.CatalogStatus.State;
 import dev.rollcall.agent.catalog.filter.Expression;
 import dev.rollcall.agent.catalog.filter.Filter;
 import dev.rollcall.agent.http.StoreErrors;
+import dev.rollcall.agent.http.request.ApiRequest;
+import dev.rollcall.agent.http.request.Forwarding;
+import dev.rollcall.agent.http.request.VoterClient;
 import dev.rollcall.registry.agents.NodeList;
 import dev.rollcall.registry.dns.DnsCatalog;
 import dev.rollcall.registry.loop.EventLoopExecutor;
@@ -16,10 +19,8 @@ import dev.rollcall.registry.table.SnapshotIndex;
 import dev.rollcall.registry.table.Subscription;
 import dev.rollcall.registry.table.TableSnapshot;
 import io.vertx.core.Future;
-import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.WorkerExecutor;
-import io.vertx.ext.web.RoutingContext;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -48,9 +49,6 @@ public final class Catalog {
     public static final int MAX_QUERIES = 100;
     /** Memory of an indexed instance with two tags and three metadata pairs; measured and rounded up. */
     public static final int INSTANCE_BYTES = 1_200;
-
-    /** Route of {@link #search}. */
-    public static final String SEARCH_PATH = "/v1/instances/search";
 
     /** Memory of a tag or a metadata pair in the index, without its text. */
     private static final int VALUE_BYTES = 200;
@@ -156,8 +154,8 @@ public final class Catalog {
     }
 
     /** Returns the services that a request may read. The pages of a {@link Selection#paged} result are filtered when they are read. */
-    public Future<Selection> all(RoutingContext context) {
-        return all().compose(all -> all.readable(context));
+    public Future<Selection> all(ApiRequest request) {
+        return all().compose(all -> all.readable(request));
     }
 
     /** Whether the table has all services, or is not loaded yet. */
@@ -165,27 +163,27 @@ public final class Catalog {
         return !table.ready().succeeded() || table.snapshot().holdsAll();
     }
 
-    /** Returns the handler of a query over all services: a voter answers it if this agent does not hold them. */
-    public Handler<RoutingContext> orVoter(Handler<RoutingContext> handler) {
-        return context -> {
-            Throwable error = table.storeError();
-            if (isLocal() || (error != null && StoreErrors.isDenied(error))) {
-                handler.handle(context);
-            } else {
-                // A voter would filter by the permissions of this agent.
-                ReadScope.of(context)
-                        .coversAll()
-                        .map(all -> {
-                            if (all) {
-                                forwarding.handle(context, table.isOutdated(), handler);
-                            } else {
-                                handler.handle(context);
-                            }
-                            return all;
-                        })
-                        .onFailure(context::fail);
-            }
-        };
+    /** Runs a query over all services, or lets a voter answer it if this agent does not hold them. */
+    public void orVoter(ApiRequest request, Runnable query) {
+        Throwable error = table.storeError();
+        if (isLocal() || (error != null && StoreErrors.isDenied(error))) {
+            query.run();
+            return;
+        }
+        // A voter would filter by the permissions of this agent.
+        ReadScope scope = ReadScope.of(request);
+        Consumer<Runnable> onRevoked =
+                reset -> scope.recheck(() -> scope.coversAll().expecting(all -> all), reset);
+        scope.coversAll()
+                .map(all -> {
+                    if (all) {
+                        forwarding.handle(request, table.isOutdated(), onRevoked, query);
+                    } else {
+                        query.run();
+                    }
+                    return all;
+                })
+                .onFailure(request::fail);
     }
 
     /** Returns the readers of the store, for a {@link Selection#paged} result. */
@@ -232,30 +230,7 @@ public final class Catalog {
 
     /** Returns the indexes for DNS, with the names of nodes. */
     public DnsCatalog names(NodeList nodes) {
-        return new NodeSearch(names(), this, nodes, voter, new EventLoopExecutor(vertx));
-    }
-
-    /** Returns the indexes for DNS. */
-    public DnsCatalog names() {
-        DnsCatalog local = DnsCatalog.of(table);
-        return new DnsCatalog() {
-            @Override
-            public Future<List<Instance>> at(String address) {
-                if (isLocal() || table.isOutdated()) {
-                    return local.at(address);
-                }
-                return search(new InstanceSearch(InstanceSearch.By.ADDRESS, address))
-                        .otherwise(List.of())
-                        .compose(found -> found.isEmpty() ? local.at(address) : Future.succeededFuture(found));
-            }
-
-            @Override
-            public Future<Boolean> hasTag(String tag) {
-                return isLocal()
-                        ? local.hasTag(tag)
-                        : search(new InstanceSearch(InstanceSearch.By.TAG, tag)).map(found -> !found.isEmpty());
-            }
-        };
+        return new NodeSearch(table, this, nodes, voter, new EventLoopExecutor(vertx));
     }
 
     /** Whether filtered queries are enabled. */

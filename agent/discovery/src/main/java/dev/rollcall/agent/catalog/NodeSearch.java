@@ -1,5 +1,6 @@
 package dev.rollcall.agent.catalog;
 
+import dev.rollcall.agent.http.request.VoterClient;
 import dev.rollcall.registry.agents.NodeList;
 import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.dns.DnsCatalog;
@@ -8,9 +9,8 @@ import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.NodeState;
+import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Future;
-import io.vertx.core.MultiMap;
-import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonObject;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -22,7 +22,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Adds nodes to the indexes for DNS. An agent that does not hold all services asks a voter, so that it need not follow all agents.
+ * The indexes for DNS, with nodes. An agent that does not hold all services asks a voter, so that it need not follow all agents.
  * Thread-safe.
  */
 final class NodeSearch implements DnsCatalog {
@@ -31,7 +31,8 @@ final class NodeSearch implements DnsCatalog {
     private static final int MAX_KEPT = 256;
     private static final int MAX_RUNNING = 8;
 
-    private final DnsCatalog services;
+    private final EndpointTable table;
+    private final DnsCatalog local;
     private final Catalog catalog;
     private final NodeList nodes;
     private final VoterClient voter;
@@ -43,8 +44,9 @@ final class NodeSearch implements DnsCatalog {
 
     private record Answer(Future<List<Instance>> node, long askedNanos) {}
 
-    NodeSearch(DnsCatalog services, Catalog catalog, NodeList nodes, VoterClient voter, EventLoopExecutor loop) {
-        this.services = services;
+    NodeSearch(EndpointTable table, Catalog catalog, NodeList nodes, VoterClient voter, EventLoopExecutor loop) {
+        this.table = table;
+        this.local = DnsCatalog.of(table);
         this.catalog = catalog;
         this.nodes = nodes;
         this.voter = voter;
@@ -53,12 +55,19 @@ final class NodeSearch implements DnsCatalog {
 
     @Override
     public Future<List<Instance>> at(String address) {
-        return services.at(address);
+        if (catalog.isLocal() || table.isOutdated()) {
+            return local.at(address);
+        }
+        return catalog.search(new InstanceSearch(InstanceSearch.By.ADDRESS, address))
+                .otherwise(List.of())
+                .compose(found -> found.isEmpty() ? local.at(address) : Future.succeededFuture(found));
     }
 
     @Override
     public Future<Boolean> hasTag(String tag) {
-        return services.hasTag(tag);
+        return catalog.isLocal()
+                ? local.hasTag(tag)
+                : catalog.search(new InstanceSearch(InstanceSearch.By.TAG, tag)).map(found -> !found.isEmpty());
     }
 
     /** If none responds, the cause may be their published URLs. */
@@ -112,22 +121,17 @@ final class NodeSearch implements DnsCatalog {
         // The filter leaves out the services.
         String uri = "/v1/catalog/node/"
                 + URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20") + "?filter=ID+is+empty";
-        return voter.send(HttpMethod.GET, uri, MultiMap.caseInsensitiveMultiMap(), TIMEOUT_MS, request -> {})
-                .compose(response -> response.resume().body().map(body -> {
-                    if (response.statusCode() != 200) {
-                        throw new CatalogException("the voter responds with " + response.statusCode());
-                    }
-                    if (!(body.toJsonValue() instanceof JsonObject json)) {
-                        return List.of();
-                    }
-                    JsonObject node = json.getJsonObject("Node");
-                    Map<String, String> meta = new TreeMap<>();
-                    node.getJsonObject("Meta")
-                            .forEach(pair -> meta.put(pair.getKey(), String.valueOf(pair.getValue())));
-                    // Consul's API adds these to each agent.
-                    meta.keySet().removeAll(Set.of("consul-network-segment", "consul-version"));
-                    return instance(node.getString("Address"), meta);
-                }));
+        return voter.get(uri, TIMEOUT_MS).map(body -> {
+            if (!(body.toJsonValue() instanceof JsonObject json)) {
+                return List.of();
+            }
+            JsonObject node = json.getJsonObject("Node");
+            Map<String, String> meta = new TreeMap<>();
+            node.getJsonObject("Meta").forEach(pair -> meta.put(pair.getKey(), String.valueOf(pair.getValue())));
+            // Consul's API adds these to each agent.
+            meta.keySet().removeAll(Set.of("consul-network-segment", "consul-version"));
+            return instance(node.getString("Address"), meta);
+        });
     }
 
     private static List<Instance> instance(Instance onNode) {

@@ -1,12 +1,10 @@
 package dev.rollcall.agent.catalog;
 
 import dev.rollcall.agent.http.ListResponses;
-import dev.rollcall.agent.http.PartStream;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpMethod;
-import io.vertx.ext.web.RoutingContext;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
@@ -32,23 +30,11 @@ public record PagedList<T>(
     }
 
     /** Sends the list as the body of a response, whose headers are set. */
-    public void send(RoutingContext context, Scans scans) {
-        if (context.request().method().equals(HttpMethod.HEAD)) {
-            context.response().end();
-            return;
-        }
-        scans.read(context, pages -> {
-                    Parts parts = parts(pages);
-                    return PartStream.send(
-                            context,
-                            scans::isContended,
-                            stream -> parts.next(part -> stream.write(part, !parts.hasNext())));
-                })
-                .onFailure(cause -> {
-                    if (!context.response().headWritten()) {
-                        context.fail(cause);
-                    }
-                });
+    public void send(ApiRequest request, Scans scans) {
+        request.respond(() -> scans.read(request, pages -> {
+            Parts parts = parts(pages);
+            return request.send(scans::isContended, stream -> parts.next(part -> stream.write(part, !parts.hasNext())));
+        }));
     }
 
     public Parts parts(Scans.Pages pages) {

@@ -1,13 +1,12 @@
 package dev.rollcall.agent.catalog;
 
+import dev.rollcall.agent.http.request.VoterClient;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Future;
-import io.vertx.core.MultiMap;
 import io.vertx.core.Promise;
-import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonObject;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -104,19 +103,12 @@ final class RemoteSearches {
     }
 
     private Future<List<Instance>> ask(InstanceSearch search) {
-        String uri = Catalog.SEARCH_PATH + "?" + search.by().parameter() + "="
+        String uri = VoterClient.SEARCH_PATH + "?" + search.by().parameter() + "="
                 + URLEncoder.encode(search.value(), StandardCharsets.UTF_8);
-        return loop.withTimeout(
-                TIMEOUT_MS,
-                voter.send(HttpMethod.GET, uri, MultiMap.caseInsensitiveMultiMap(), TIMEOUT_MS, request -> {})
-                        .compose(response -> response.resume().body().map(body -> {
-                            if (response.statusCode() != 200) {
-                                throw new CatalogException("the voter responds with " + response.statusCode());
-                            }
-                            return body.toJsonObject().getJsonArray("instances").stream()
-                                    .map(element -> decode((JsonObject) element))
-                                    .toList();
-                        })));
+        return loop.withTimeout(TIMEOUT_MS, voter.get(uri, TIMEOUT_MS))
+                .map(body -> body.toJsonObject().getJsonArray("instances").stream()
+                        .map(element -> decode((JsonObject) element))
+                        .toList());
     }
 
     /** No stored record has the status of a suspect. */

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.catalog;
 
 import dev.rollcall.agent.access.ReadScope;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.InstancePages;
 import dev.rollcall.registry.table.ServiceView;
@@ -8,7 +9,6 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.ext.web.RoutingContext;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
@@ -43,10 +43,8 @@ public final class Scans {
     }
 
     /** Lets a reader have the pages for a request, until its future completes. */
-    public <T> Future<T> read(RoutingContext context, Function<Pages, Future<T>> reader) {
-        return run(
-                context.response()::closed,
-                () -> reader.apply(new Pages(table.pages(stored -> true), ReadScope.of(context))));
+    public <T> Future<T> read(ApiRequest request, Function<Pages, Future<T>> reader) {
+        return run(request::isOver, () -> reader.apply(new Pages(table.pages(stored -> true), ReadScope.of(request))));
     }
 
     /** The instances that a request may read. */
@@ -61,8 +59,8 @@ public final class Scans {
     }
 
     /** Passes the pages that a request may read to a receiver, which has to {@link #requireRoom} for what it keeps. */
-    public Future<Void> forEach(RoutingContext context, Consumer<List<ServiceView>> receiver) {
-        return read(context, pages -> {
+    public Future<Void> forEach(ApiRequest request, Consumer<List<ServiceView>> receiver) {
+        return read(request, pages -> {
             Promise<Void> read = Promise.promise();
             forEach(pages::hasNext, pages::next, receiver, read);
             return read.future();

@@ -1,11 +1,11 @@
 package dev.rollcall.agent.catalog;
 
 import dev.rollcall.agent.access.ReadScope;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.TableSnapshot;
 import io.vertx.core.Future;
-import io.vertx.ext.web.RoutingContext;
 import java.util.List;
 
 /**
@@ -33,8 +33,8 @@ public record Selection(List<ServiceView> services, Lookup.Version version, bool
 
     /** Returns the part that a request may read; this object if that is all. */
     @SuppressWarnings("ReferenceEquality") // encoded lists are shared by identity
-    public Future<Selection> readable(RoutingContext context) {
-        return ReadScope.of(context)
+    public Future<Selection> readable(ApiRequest request) {
+        return ReadScope.of(request)
                 .filter(services, ServiceView::name)
                 .map(some -> some == services ? this : new Selection(some, version, incomplete, paged));
     }

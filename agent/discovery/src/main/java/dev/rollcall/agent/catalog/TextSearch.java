@@ -4,7 +4,6 @@ import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
-import io.vertx.ext.web.RoutingContext;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
@@ -23,8 +22,8 @@ public final class TextSearch {
     private final List<String> words;
 
     /** @throws RejectedException if the request's search is too long */
-    public TextSearch(RoutingContext context, Catalog catalog) {
-        String text = String.join(" ", context.queryParam(PARAMETER));
+    public TextSearch(List<String> parameters, Catalog catalog) {
+        String text = String.join(" ", parameters);
         if (text.length() > MAX_LENGTH) {
             throw new RejectedException(400, "the search is too long: use at most " + MAX_LENGTH + " characters");
         }

@@ -2,13 +2,17 @@ package dev.rollcall.agent.registration;
 
 import dev.rollcall.agent.access.LocalViews;
 import dev.rollcall.agent.access.Permit;
+import dev.rollcall.agent.definition.ServiceSource;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.local.InstanceRequests;
+import dev.rollcall.registry.local.LocalNode;
 import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.local.LocalServices;
+import dev.rollcall.registry.local.NodeSettings;
 import dev.rollcall.registry.local.OverrideChange;
+import dev.rollcall.registry.local.Reconfiguration;
 import dev.rollcall.registry.local.RegistrationState;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
@@ -19,6 +23,7 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -181,6 +186,21 @@ public final class Registrar {
                                 && other.id().equals(kept.id())))
                         .map(other -> remove(permit, other.service(), other.id()))
                         .toList()));
+    }
+
+    /** Replaces the settings of the node and the configured services, or fails and keeps both. */
+    public Future<Reconfiguration> reconfigure(NodeSettings before, ServiceSource.Configured next) {
+        LocalNode node = services.node();
+        return node.configure(next.node())
+                .compose(accepted -> services.reconfigure(next.services())
+                        .recover(cause -> node.configure(before).transform(undone -> Future.failedFuture(cause))))
+                .map(done -> {
+                    List<String> changed = new ArrayList<>(done.changed());
+                    if (!before.equals(next.node())) {
+                        changed.add("node");
+                    }
+                    return new Reconfiguration(done.added(), changed, done.removed());
+                });
     }
 
     /** Deregisters an instance of this agent and returns it. If the service is null, the id alone names the instance. */

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.catalog.CatalogStatus.State;
 import dev.rollcall.agent.catalog.filter.FilterException;
+import dev.rollcall.agent.http.request.VoterClient;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;

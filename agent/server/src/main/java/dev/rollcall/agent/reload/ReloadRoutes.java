@@ -11,6 +11,7 @@ import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
+import dev.rollcall.agent.http.request.ApiRequest;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonObject;
@@ -43,9 +44,9 @@ public final class ReloadRoutes {
 
     private void mount(Router router, HttpMethod method, RequestFailures.ErrorResponse errors) {
         router.route(method, PATH)
-                .failureHandler(context -> RequestFailures.respond(context, 0, errors))
+                .failureHandler(context -> RequestFailures.respond(context, context.failure(), 0, errors))
                 .handler(new CrossOriginFilter(errors))
-                .handler(gate::identifyWriter)
+                .handler(ApiRequest.handler(gate::identifyWriter))
                 .handler(this::refuseBody)
                 .handler(this::reload);
     }
@@ -62,7 +63,7 @@ public final class ReloadRoutes {
     }
 
     private void reload(RoutingContext context) {
-        Permit permit = Permit.of(context);
+        Permit permit = Permit.of(ApiRequest.of(context));
         permit.ownsAgent()
                 .compose(owner -> owner
                         ? Future.fromCompletionStage(

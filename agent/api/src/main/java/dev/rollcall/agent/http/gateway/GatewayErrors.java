@@ -24,7 +24,7 @@ final class GatewayErrors {
         if (cause instanceof EtcdException error) {
             send(context, new GrpcStatus(error.code(), error.text()));
         } else {
-            RequestFailures.respond(context, maxBodyBytes, GatewayErrors::sendHttp);
+            RequestFailures.respond(context, context.failure(), maxBodyBytes, GatewayErrors::sendHttp);
         }
     }
 

@@ -12,6 +12,7 @@ import dev.rollcall.agent.http.consul.query.Schema;
 import dev.rollcall.agent.http.consul.query.TableQueries;
 import dev.rollcall.agent.http.consul.query.TableQueries.Elements;
 import dev.rollcall.agent.http.consul.query.Topic;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.agents.NodeList;
 import dev.rollcall.registry.agents.Nodes;
@@ -81,10 +82,9 @@ final class CatalogRoutes {
 
     /** Returns the handler of a query over all services; see {@link Catalog#orVoter}. */
     Handler<RoutingContext> ofAll(Handler<RoutingContext> handler) {
-        Handler<RoutingContext> anywhere = catalog.orVoter(handler);
         return context -> {
             CommonParameters.requireDatacenter(context, agent.datacenter());
-            anywhere.handle(context);
+            catalog.orVoter(ApiRequest.of(context), () -> handler.handle(context));
         };
     }
 
@@ -103,7 +103,7 @@ final class CatalogRoutes {
         // A filter can test any field of an instance, and the shared tags are those of all services.
         if (TableQueries.hasFilter(context)
                 || context.request().params().contains("node-meta")
-                || !ReadScope.of(context).isOpen()
+                || !ReadScope.of(ApiRequest.of(context)).isOpen()
                 || !catalog.isLocal()) {
             queries.await(context, views.topic(context), view -> sendMatching(context, view));
             return;
@@ -231,7 +231,7 @@ final class CatalogRoutes {
             Predicate<Instance> named = instance -> instance.service().equals(Nodes.SERVICE);
             TableQueries.read(
                     context,
-                    ReadScope.of(context).require(Nodes.SERVICE).map(true),
+                    ReadScope.of(ApiRequest.of(context)).require(Nodes.SERVICE).map(true),
                     permitted -> byNode.listAll(context, elements, (view, read) -> content.apply(view.entries(named))));
             return;
         }

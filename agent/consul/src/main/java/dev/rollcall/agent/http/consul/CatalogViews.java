@@ -4,6 +4,7 @@ import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.catalog.Selection;
 import dev.rollcall.agent.http.consul.query.Topic;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.registry.agents.NodeList;
 import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.table.Lookup;
@@ -48,10 +49,10 @@ final class CatalogViews {
     }
 
     Future<CatalogView> read(RoutingContext context) {
-        return ReadScope.of(context)
+        return ReadScope.of(ApiRequest.of(context))
                 .allows(Nodes.SERVICE)
-                .compose(allowed ->
-                        nodes.read().compose(hosts -> catalog.all(context).map(all -> view(all, hosts, allowed))));
+                .compose(allowed -> nodes.read()
+                        .compose(hosts -> catalog.all(ApiRequest.of(context)).map(all -> view(all, hosts, allowed))));
     }
 
     @SuppressWarnings("ReferenceEquality") // encoded lists are shared by identity

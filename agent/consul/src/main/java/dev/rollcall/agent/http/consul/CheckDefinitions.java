@@ -2,6 +2,7 @@ package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.agent.access.Gate;
 import dev.rollcall.agent.http.consul.query.TableQueries;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.registry.external.ExternalServices;
 import dev.rollcall.registry.local.ExternalService;
 import dev.rollcall.registry.model.CheckAction;
@@ -56,7 +57,7 @@ final class CheckDefinitions {
             respond.accept(Map.of());
             return;
         }
-        Future<Map<String, String>> found = gate.owned(context, services)
+        Future<Map<String, String>> found = gate.owned(ApiRequest.of(context), services)
                 .compose(owned -> read(services.stream().filter(owned).toList()))
                 .otherwise(Map.of())
                 .andThen(ended -> reads.release());

@@ -14,6 +14,7 @@ import dev.rollcall.agent.http.consul.common.ConsulErrors;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.consul.common.JsonBody;
 import dev.rollcall.agent.http.consul.query.TableQueries;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.agent.registration.ExternalRegistrar;
 import dev.rollcall.agent.registration.Registrar;
 import dev.rollcall.net.heap.HeapShares;
@@ -165,7 +166,7 @@ public final class ConsulRoutes {
                 .method(HttpMethod.PUT)
                 .failureHandler(context -> ConsulErrors.send(context, MAX_BODY_BYTES))
                 .handler(new CrossOriginFilter(ConsulResponse::error))
-                .handler(gate::identifyWriter)
+                .handler(ApiRequest.handler(gate::identifyWriter))
                 .handler(context -> checkParameters(context, path))
                 .handler(JsonBody.reader(bodies))
                 .handler(handler);
@@ -173,7 +174,7 @@ public final class ConsulRoutes {
     }
 
     private void get(Router router, String path, Handler<RoutingContext> handler) {
-        get(router, path, gate::guardLookups, handler);
+        get(router, path, route -> route.handler(ApiRequest.handler(gate::identifyLookup)), handler);
     }
 
     /** Mounts a route that shows nothing of services. */

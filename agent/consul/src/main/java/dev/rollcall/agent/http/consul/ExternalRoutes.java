@@ -3,6 +3,7 @@ package dev.rollcall.agent.http.consul;
 import dev.rollcall.agent.access.Permit;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.common.JsonBody;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.agent.registration.ExternalRegistrar;
 import dev.rollcall.agent.registration.Registrar;
 import dev.rollcall.registry.agents.AgentRecord;
@@ -49,7 +50,7 @@ final class ExternalRoutes {
         boolean dryRun = fields.flag("RollcallDryRun");
         CatalogBody body = CatalogBody.parse(fields);
         ServiceDefinition service = body.service();
-        Permit permit = Permit.of(context);
+        Permit permit = Permit.of(ApiRequest.of(context));
         if (service == null) {
             respond(context, external.register(permit, body, dryRun));
             return;
@@ -104,7 +105,7 @@ final class ExternalRoutes {
         body.ignore("Address");
         body.refuseUnread();
 
-        Permit permit = Permit.of(context);
+        Permit permit = Permit.of(ApiRequest.of(context));
         if (!serviceId.isEmpty()) {
             respond(context, external.deregisterService(permit, node, serviceId));
         } else if (!checkId.isEmpty()) {
@@ -117,7 +118,7 @@ final class ExternalRoutes {
     /** Removes an agent that has vanished, or that claims the name of another host. One that runs writes its record again. */
     void forceLeave(RoutingContext context) {
         String name = context.pathParam("name");
-        Permit permit = Permit.of(context);
+        Permit permit = Permit.of(ApiRequest.of(context));
         permit.requireAll()
                 .compose(owner -> listed.read())
                 .compose(all -> {

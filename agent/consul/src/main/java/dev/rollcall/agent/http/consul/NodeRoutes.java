@@ -9,6 +9,7 @@ import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.consul.query.Schema;
 import dev.rollcall.agent.http.consul.query.TableQueries;
 import dev.rollcall.agent.http.consul.query.TableQueries.Elements;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
@@ -83,7 +84,7 @@ final class NodeRoutes {
             return Future.succeededFuture(nodes.values());
         }
         return catalog.scans()
-                .forEach(context, page -> {
+                .forEach(ApiRequest.of(context), page -> {
                     view.addOtherNodes(page, nodes);
                     catalog.scans().requireRoom((long) nodes.size() * NODE_BYTES);
                 })
@@ -207,7 +208,7 @@ final class NodeRoutes {
         AtomicLong bytes = new AtomicLong();
         return catalog.scans()
                 .forEach(
-                        context,
+                        ApiRequest.of(context),
                         page -> page.stream()
                                 .flatMap(service -> service.instances().stream())
                                 .filter(wanted)

@@ -4,6 +4,7 @@ import dev.rollcall.agent.access.Permit;
 import dev.rollcall.agent.access.ToleratedRequests;
 import dev.rollcall.agent.http.Parameters;
 import dev.rollcall.agent.http.consul.common.JsonBody;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.agent.registration.Registrar;
 import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.local.LocalServices;
@@ -36,7 +37,7 @@ final class RegistrationRoutes {
         ServiceDefinition definition =
                 ServiceBody.parse(JsonBody.tolerant(context, body -> "service " + body.text("Name")), agent);
         boolean replace = Parameters.flag(context, "replace-existing-checks");
-        Permit permit = Permit.of(context);
+        Permit permit = permit(context);
         Future<?> registered = registrar
                 .register(permit, definition, Registrar.IdScope.AGENT, !replace)
                 .compose(found -> found.map(one -> ExternalRoutes.resetTags(registrar, permit, one))
@@ -45,16 +46,16 @@ final class RegistrationRoutes {
     }
 
     void deregister(RoutingContext context) {
-        respond(context, registrar.deregister(Permit.of(context), null, context.pathParam("id")));
+        respond(context, registrar.deregister(permit(context), null, context.pathParam("id")));
     }
 
     void maintenance(RoutingContext context) {
         String id = context.pathParam("id");
-        respond(context, registrar.setMaintenance(Permit.of(context), id, enable(context), reason(context)));
+        respond(context, registrar.setMaintenance(permit(context), id, enable(context), reason(context)));
     }
 
     void agentMaintenance(RoutingContext context) {
-        respond(context, registrar.setAgentMaintenance(Permit.of(context), enable(context), reason(context)));
+        respond(context, registrar.setAgentMaintenance(permit(context), enable(context), reason(context)));
     }
 
     void registerCheck(RoutingContext context) {
@@ -64,11 +65,11 @@ final class RegistrationRoutes {
             throw new InvalidServiceException("Missing check name");
         }
         CheckDefinition check = CheckBody.parse(body, body.text("Name"), "");
-        respond(context, registrar.checks().add(Permit.of(context), serviceId, check));
+        respond(context, registrar.checks().add(permit(context), serviceId, check));
     }
 
     void deregisterCheck(RoutingContext context) {
-        respond(context, registrar.checks().remove(Permit.of(context), context.pathParam("id")));
+        respond(context, registrar.checks().remove(permit(context), context.pathParam("id")));
     }
 
     /** Sets the status of a TTL check, with the parameter {@code note} as its output. */
@@ -99,7 +100,7 @@ final class RegistrationRoutes {
             String current = Attributes.of(owner.details().attributes())
                     .renumberedChecks(owner.registeredId())
                     .getOrDefault(id, id);
-            ToleratedRequests.of(context)
+            ToleratedRequests.of(ApiRequest.of(context))
                     .accept("a report to " + id + " went to " + current + ", because Check counts before Checks");
             // A TTL check with the former id can remain from an earlier registration.
             return report(context, id, status, output)
@@ -110,7 +111,7 @@ final class RegistrationRoutes {
     }
 
     private Future<Void> report(RoutingContext context, String id, Status status, String output) {
-        return registrar.checks().report(Permit.of(context), id, status, output);
+        return registrar.checks().report(permit(context), id, status, output);
     }
 
     private static String reason(RoutingContext context) {
@@ -127,5 +128,9 @@ final class RegistrationRoutes {
     /** Sends an empty response when a change is done, or its error. */
     private static void respond(RoutingContext context, Future<?> change) {
         change.onSuccess(ignored -> context.response().end()).onFailure(context::fail);
+    }
+
+    private static Permit permit(RoutingContext context) {
+        return Permit.of(ApiRequest.of(context));
     }
 }

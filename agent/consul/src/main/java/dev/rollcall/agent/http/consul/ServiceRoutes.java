@@ -11,6 +11,7 @@ import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.consul.query.Schema;
 import dev.rollcall.agent.http.consul.query.TableQueries;
 import dev.rollcall.agent.http.consul.query.TableQueries.Elements;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.agents.Nodes;
@@ -101,7 +102,7 @@ final class ServiceRoutes {
     }
 
     void checks(RoutingContext context) {
-        Future<List<CheckView>> ofNode = gate.owned(context, List.of(Nodes.SERVICE))
+        Future<List<CheckView>> ofNode = gate.owned(ApiRequest.of(context), List.of(Nodes.SERVICE))
                 .compose(owned ->
                         owned.test(Nodes.SERVICE) ? services.node().checks() : Future.succeededFuture(List.of()));
         TableQueries.read(
@@ -257,7 +258,7 @@ final class ServiceRoutes {
         Function<LocalService, Local> local = service -> Local.of(service, agent.datacenter());
         TableQueries.read(
                 context,
-                LocalViews.of(context, services, gate),
+                LocalViews.of(ApiRequest.of(context), services, gate),
                 all -> respond.accept(all.stream().map(local).toList()));
     }
 }

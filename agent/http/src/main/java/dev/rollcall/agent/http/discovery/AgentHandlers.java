@@ -9,6 +9,7 @@ import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.Parameters;
 import dev.rollcall.agent.http.Problem;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.local.DrainCancelledException;
@@ -51,8 +52,8 @@ final class AgentHandlers {
     }
 
     void show(RoutingContext context) {
-        ReadScope scope = ReadScope.of(context);
-        LocalViews.of(context, services, gate)
+        ReadScope scope = ReadScope.of(ApiRequest.of(context));
+        LocalViews.of(ApiRequest.of(context), services, gate)
                 .compose(local -> scope.filter(gate.refusals().registrations(), Refusals.Registration::service)
                         .compose(refused -> scope.coversAll().onSuccess(readsAll -> {
                             ListBody<?> body = ResponseBodies.agent(
@@ -82,7 +83,7 @@ final class AgentHandlers {
         String service = body.has("service") ? Labels.of(body.text("service")) : null;
         boolean undo = body.flag("undo");
         boolean untilRestart = body.flag("untilRestart");
-        Permit permit = Permit.of(context);
+        Permit permit = Permit.of(ApiRequest.of(context));
         LocalServices requested = services.as(permit.user());
         Future<List<String>> affected = service != null
                 ? Future.succeededFuture(List.of(service))
@@ -118,7 +119,7 @@ final class AgentHandlers {
             throw RequestBody.invalid("send the body {\"for\":\"60s\"}, {\"undo\":true}, or none");
         }
         Duration time = body.duration("for", Handover.DEFAULT_TIME);
-        Permit permit = Permit.of(context);
+        Permit permit = Permit.of(ApiRequest.of(context));
         permit.ownsAgent()
                 .compose(owner -> {
                     if (!owner) {

@@ -6,6 +6,7 @@ import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.Problem;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.registry.agents.AgentList;
 import dev.rollcall.registry.agents.AgentList.Entry;
 import dev.rollcall.registry.agents.AgentList.Listing;
@@ -68,7 +69,7 @@ public final class AgentListRoutes {
         DiscoveryRoutes.get(router, gate, "/v1/agents", context -> list(context, null));
         DiscoveryRoutes.get(router, gate, "/v1/services/:name/consumers", context -> {
             String name = DiscoveryRoutes.serviceOf(context);
-            ReadScope.of(context)
+            ReadScope.of(ApiRequest.of(context))
                     .require(name)
                     .map(permitted -> {
                         list(context, name);
@@ -188,7 +189,7 @@ public final class AgentListRoutes {
     }
 
     private static Future<List<Entry>> readable(RoutingContext context, List<Entry> all) {
-        ReadScope scope = ReadScope.of(context);
+        ReadScope scope = ReadScope.of(ApiRequest.of(context));
         if (scope.isOpen()) {
             return Future.succeededFuture(all);
         }

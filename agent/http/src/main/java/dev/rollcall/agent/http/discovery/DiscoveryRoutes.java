@@ -3,10 +3,9 @@ package dev.rollcall.agent.http.discovery;
 import dev.rollcall.agent.access.Gate;
 import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.agent.catalog.Catalog;
-import dev.rollcall.agent.catalog.IncompleteLists;
+import dev.rollcall.agent.catalog.DiscoveryErrors;
 import dev.rollcall.agent.catalog.InstanceSearch;
 import dev.rollcall.agent.catalog.PagedList;
-import dev.rollcall.agent.catalog.QueryFailures;
 import dev.rollcall.agent.catalog.Selection;
 import dev.rollcall.agent.catalog.TextSearch;
 import dev.rollcall.agent.http.AllowedMethods;
@@ -19,6 +18,8 @@ import dev.rollcall.agent.http.RequestFailures;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.agent.http.request.ApiRequest;
+import dev.rollcall.agent.http.request.VoterClient;
 import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.dns.DnsAnswer;
@@ -134,7 +135,7 @@ public final class DiscoveryRoutes {
         get(router, gate, "/v1/services", ofAll(this::services));
         get(router, gate, "/v1/services/:name", this::service);
         get(router, gate, "/v1/instances", ofAll(this::instances));
-        get(router, gate, Catalog.SEARCH_PATH, this::search);
+        get(router, gate, VoterClient.SEARCH_PATH, this::search);
         get(router, gate, "/v1/prometheus/targets", ofAll(this::prometheusTargets));
         get(router, gate, "/v1/agent", agent::show);
         get(router, gate, "/resolve", this::resolve);
@@ -149,7 +150,7 @@ public final class DiscoveryRoutes {
         router.post(path)
                 .failureHandler(DiscoveryRoutes::fail)
                 .handler(new CrossOriginFilter(Problem::send))
-                .handler(gate::identifyWriter)
+                .handler(ApiRequest.handler(gate::identifyWriter))
                 .handler(handler);
         router.route(path).handler(AllowedMethods.refuse("POST", Problem::send));
     }
@@ -163,16 +164,18 @@ public final class DiscoveryRoutes {
     }
 
     static void get(Router router, Gate gate, String path, Handler<RoutingContext> handler) {
-        gate.guardLookups(router.get(path).method(HttpMethod.HEAD).failureHandler(DiscoveryRoutes::fail))
+        router.get(path)
+                .method(HttpMethod.HEAD)
+                .failureHandler(DiscoveryRoutes::fail)
+                .handler(ApiRequest.handler(gate::identifyLookup))
                 .handler(handler);
         router.route(path).handler(AllowedMethods.refuse("GET, HEAD", Problem::send));
     }
 
     private Handler<RoutingContext> ofAll(Handler<RoutingContext> handler) {
-        Handler<RoutingContext> anywhere = catalog.orVoter(handler);
         return context -> {
             filter(context);
-            anywhere.handle(context);
+            catalog.orVoter(ApiRequest.of(context), () -> handler.handle(context));
         };
     }
 
@@ -188,7 +191,7 @@ public final class DiscoveryRoutes {
                     stream(context, listEvents, () -> catalog.isLocal() && isIncomplete(catalog.all()));
             stream.open("services", listener -> {
                 LatestSelection readable = new LatestSelection(context, catalog, all -> listener.accept(all, false));
-                ReadScope.of(context).recheck(readable::update, stream::reset);
+                ReadScope.of(ApiRequest.of(context)).recheck(readable::update, stream::reset);
                 return catalog.subscribe(() -> {
                     if (catalog.isLocal()) {
                         var unused = readable.update();
@@ -238,7 +241,7 @@ public final class DiscoveryRoutes {
             throw new RejectedException(400, "give exactly one parameter: address, agent or tag");
         }
         catalog.search(searches.get(0))
-                .compose(found -> ReadScope.of(context).filter(found, Instance::service))
+                .compose(found -> ReadScope.of(ApiRequest.of(context)).filter(found, Instance::service))
                 .onSuccess(found -> send(
                         context, lists, ResponseBodies.found(found), catalog.isLocal() && isIncomplete(catalog.all())))
                 .onFailure(context::fail);
@@ -250,7 +253,7 @@ public final class DiscoveryRoutes {
 
     private void send(RoutingContext context, ListResponses responses, Iterator<Buffer> parts, boolean incomplete) {
         head(context);
-        IncompleteLists.mark(context, incomplete);
+        ListResponses.markIncomplete(context, incomplete);
         if (!responses.send(context, parts)) {
             Problem.send(context, 503, "too many concurrent instance lists (limit " + responses.max() + "): try again");
         }
@@ -261,12 +264,12 @@ public final class DiscoveryRoutes {
             RoutingContext context, Handler<Selection> respond, Function<Selection, PagedList<?>> paged) {
         catalog.all()
                 .compose(all -> all.paged() ? Future.succeededFuture(all) : filtered(context, all, catalog::query))
-                .compose(all -> all.readable(context))
-                .compose(all -> new TextSearch(context, catalog).in(all))
+                .compose(all -> all.readable(ApiRequest.of(context)))
+                .compose(all -> new TextSearch(context.queryParam(TextSearch.PARAMETER), catalog).in(all))
                 .onSuccess(selection -> {
                     if (selection.paged()) {
                         jsonHead(context).putHeader("Age", "0");
-                        paged.apply(selection).send(context, catalog.scans());
+                        paged.apply(selection).send(ApiRequest.of(context), catalog.scans());
                     } else {
                         respond.handle(selection);
                     }
@@ -276,7 +279,7 @@ public final class DiscoveryRoutes {
 
     private Future<List<ServiceView>> filtered(RoutingContext context, List<ServiceView> page) {
         return filtered(context, page, filter -> catalog.query(page, filter))
-                .compose(some -> new TextSearch(context, catalog).in(some));
+                .compose(some -> new TextSearch(context.queryParam(TextSearch.PARAMETER), catalog).in(some));
     }
 
     /** Returns the data that matches the filter of the request, or all data if there is no filter. */
@@ -310,7 +313,7 @@ public final class DiscoveryRoutes {
         String name = serviceOf(context);
         boolean all = Parameters.exactFlag(context, "all");
         if (isStream(context)) {
-            ReadScope.of(context)
+            ReadScope.of(ApiRequest.of(context))
                     .require(name)
                     .map(permitted -> follow(context, name, all))
                     .onFailure(context::fail);
@@ -326,17 +329,17 @@ public final class DiscoveryRoutes {
         stream.open(
                 name,
                 listener -> all ? lookup.observe(name, listener::accept) : lookup.subscribe(name, listener::accept));
-        ReadScope scope = ReadScope.of(context);
+        ReadScope scope = ReadScope.of(ApiRequest.of(context));
         scope.recheck(() -> scope.require(name), stream::reset);
         return stream;
     }
 
     private void lookUp(RoutingContext context, String name, boolean all) {
-        ReadScope.of(context)
+        ReadScope.of(ApiRequest.of(context))
                 .read(name, () -> all ? lookup.inspect(name) : lookup.find(name))
                 .compose(found -> filtered(
                                 context,
-                                IncompleteLists.require(found).view(),
+                                DiscoveryErrors.requireListed(found).view(),
                                 filter -> catalog.query(found.view(), filter))
                         .onSuccess(
                                 view -> send(context, lookups, ResponseBodies.service(view, all), found.incomplete())))
@@ -375,7 +378,7 @@ public final class DiscoveryRoutes {
         if (lookup.version() == null) {
             throw new Lookup.NotLoadedException();
         }
-        ReadScope scope = ReadScope.of(context);
+        ReadScope scope = ReadScope.of(ApiRequest.of(context));
         lookUp(scope.isOpen() ? dns : dns.restrictedTo(scope::allows), name, type)
                 .onSuccess(answer ->
                         head(context).end(Bodies.of(context, answer.toJson().encode())));
@@ -423,8 +426,8 @@ public final class DiscoveryRoutes {
     private static void fail(RoutingContext context) {
         if (context.failure() instanceof InvalidServiceException invalid) {
             Problem.send(context, 400, String.valueOf(invalid.getMessage()));
-        } else if (!QueryFailures.respond(context, Problem::send)) {
-            RequestFailures.respond(context, AgentHandlers.MAX_BODY_BYTES, Problem::send);
-        }
+        } else
+            RequestFailures.respond(
+                    context, DiscoveryErrors.ofQuery(context.failure()), AgentHandlers.MAX_BODY_BYTES, Problem::send);
     }
 }

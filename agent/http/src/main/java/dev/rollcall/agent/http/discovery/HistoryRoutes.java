@@ -6,6 +6,7 @@ import dev.rollcall.agent.http.Bodies;
 import dev.rollcall.agent.http.PartStream;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.registry.history.HistoryEvent;
 import dev.rollcall.registry.history.HistoryReader;
 import dev.rollcall.registry.history.HistoryReader.Query;
@@ -56,7 +57,7 @@ public final class HistoryRoutes {
             throw new RejectedException(
                     503, "too many concurrent requests for the history (limit " + MAX_REQUESTS + "): try again");
         }
-        read(query, ReadScope.of(context))
+        read(query, ReadScope.of(ApiRequest.of(context)))
                 .onSuccess(result -> send(context, encode(query, result)))
                 .onFailure(cause -> {
                     requests.decrementAndGet();

@@ -1,9 +1,9 @@
 package dev.rollcall.agent.http.discovery;
 
-import dev.rollcall.agent.access.ChangeFailures;
 import dev.rollcall.agent.access.Gate;
 import dev.rollcall.agent.access.Permit;
 import dev.rollcall.agent.access.ReadScope;
+import dev.rollcall.agent.catalog.DiscoveryErrors;
 import dev.rollcall.agent.definition.ServiceConfig;
 import dev.rollcall.agent.http.AllowedMethods;
 import dev.rollcall.agent.http.CrossOriginFilter;
@@ -13,6 +13,7 @@ import dev.rollcall.agent.http.RequestFailures;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.agent.registration.ExternalRegistrar;
 import dev.rollcall.agent.registration.Registrar;
 import dev.rollcall.net.heap.HeapShares;
@@ -93,7 +94,10 @@ public final class InstanceRoutes {
         router.route(INSTANCE + "/checks").handler(AllowedMethods.refuse("GET", Problem::send));
 
         write(router.post("/v1/external"), withBody(SERVICE_FIELDS, this::register));
-        gate.guardLookups(router.get("/v1/external").method(HttpMethod.HEAD).failureHandler(InstanceRoutes::fail))
+        router.get("/v1/external")
+                .method(HttpMethod.HEAD)
+                .failureHandler(InstanceRoutes::fail)
+                .handler(ApiRequest.handler(gate::identifyLookup))
                 .handler(this::list);
         router.route("/v1/external").handler(AllowedMethods.refuse("GET, HEAD, POST", Problem::send));
         write(router.delete("/v1/external/:name/:id"), this::deregister);
@@ -103,7 +107,7 @@ public final class InstanceRoutes {
     private void write(Route route, Function<RoutingContext, Future<JsonObject>> handler) {
         route.failureHandler(InstanceRoutes::fail)
                 .handler(new CrossOriginFilter(Problem::send))
-                .handler(gate::identifyWriter)
+                .handler(ApiRequest.handler(gate::identifyWriter))
                 .handler(context ->
                         handler.apply(context).onComplete(body -> DiscoveryRoutes.json(context, body), context::fail));
     }
@@ -130,7 +134,7 @@ public final class InstanceRoutes {
         ServiceDefinition definition =
                 ServiceConfig.ofRequest(body, context.pathParam("name"), context.pathParam("id"), warnings::add);
         return registrar
-                .register(Permit.of(context), definition, scope, false)
+                .register(permit(context), definition, scope, false)
                 .map(found ->
                         found.orElseThrow(() -> new RejectedException(409, "another request has deregistered it")))
                 .map(InstanceRecord::encode)
@@ -139,7 +143,7 @@ public final class InstanceRoutes {
 
     private Future<JsonObject> delete(RoutingContext context) {
         return registrar
-                .deregister(Permit.of(context), context.pathParam("name"), context.pathParam("id"))
+                .deregister(permit(context), DiscoveryRoutes.serviceOf(context), context.pathParam("id"))
                 .map(InstanceRoutes::labels);
     }
 
@@ -149,12 +153,12 @@ public final class InstanceRoutes {
                 || context.queryParams().contains("status")) {
             throw RequestBody.invalid("send the status in the body: passing, warning or critical");
         }
-        String name = context.pathParam("name");
+        String name = DiscoveryRoutes.serviceOf(context);
         String id = context.pathParam("id");
         return registrar
                 .checks()
                 .report(
-                        Permit.of(context),
+                        permit(context),
                         name,
                         id,
                         context.pathParam("check"),
@@ -174,7 +178,7 @@ public final class InstanceRoutes {
         String reason = body.text("reason");
         for (Part part : Part.values()) {
             if (part == Part.DRAIN ? body.flag(part.text()) : body.has(part.text())) {
-                parts.put(part, registrar.origin(Permit.of(context), part, reason, now, until(body, now)));
+                parts.put(part, registrar.origin(permit(context), part, reason, now, until(body, now)));
             } else if (body.has(part.text()) || body.isNull(part.text())) {
                 ended.add(part);
             }
@@ -204,17 +208,17 @@ public final class InstanceRoutes {
     }
 
     private Future<JsonObject> override(RoutingContext context, InstanceOverride set, Set<Part> ended, String reason) {
-        Permit permit = Permit.of(context);
+        Permit permit = permit(context);
         OverrideChange change = new OverrideChange(set, ended, reason, permit.userOrAgent());
         boolean wait = Parameters.exactFlag(context, "wait");
         return registrar
-                .override(permit, context.pathParam("name"), context.pathParam("id"), change, wait)
+                .override(permit, DiscoveryRoutes.serviceOf(context), context.pathParam("id"), change, wait)
                 .map(InstanceRecord::encode);
     }
 
     private Future<JsonObject> checks(RoutingContext context) {
         return registrar
-                .readChecks(Permit.of(context), context.pathParam("name"), context.pathParam("id"))
+                .readChecks(permit(context), DiscoveryRoutes.serviceOf(context), context.pathParam("id"))
                 .map(checks -> JsonObject.of("checks", checks));
     }
 
@@ -236,7 +240,7 @@ public final class InstanceRoutes {
         if (body.has("id")) {
             definition.registeredId(body.text("id"));
         }
-        return external.register(Permit.of(context), definition.build()).map(InstanceRecord::encode);
+        return external.register(permit(context), definition.build()).map(InstanceRecord::encode);
     }
 
     private static CheckDefinition check(RequestBody check, String address) {
@@ -253,8 +257,8 @@ public final class InstanceRoutes {
     }
 
     private Future<JsonObject> deregister(RoutingContext context) {
-        String service = Labels.of(context.pathParam("name"));
-        return external.deregister(Permit.of(context), service, context.pathParam("id"))
+        String service = Labels.of(DiscoveryRoutes.serviceOf(context));
+        return external.deregister(permit(context), service, context.pathParam("id"))
                 .map(id -> JsonObject.of("service", service, "id", id));
     }
 
@@ -262,7 +266,7 @@ public final class InstanceRoutes {
         String service = context.request().getParam("service");
         external.services()
                 .matching(one -> service == null || one.service().equals(Labels.of(service)))
-                .compose(all -> ReadScope.of(context).filter(all, ExternalServices.Entry::service))
+                .compose(all -> ReadScope.of(ApiRequest.of(context)).filter(all, ExternalServices.Entry::service))
                 .map(readable -> readable.stream().map(InstanceRoutes::encode).toList())
                 .onComplete(
                         list -> DiscoveryRoutes.json(context, JsonObject.of("instances", new JsonArray(list))),
@@ -278,8 +282,10 @@ public final class InstanceRoutes {
     }
 
     static void fail(RoutingContext context) {
-        if (!ChangeFailures.respond(context, Problem::send)) {
-            RequestFailures.respond(context, MAX_BODY_BYTES, Problem::send);
-        }
+        RequestFailures.respond(context, DiscoveryErrors.ofChange(context.failure()), MAX_BODY_BYTES, Problem::send);
+    }
+
+    private static Permit permit(RoutingContext context) {
+        return Permit.of(ApiRequest.of(context));
     }
 }

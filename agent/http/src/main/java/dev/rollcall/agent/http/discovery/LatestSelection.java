@@ -3,6 +3,7 @@ package dev.rollcall.agent.http.discovery;
 import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.catalog.Selection;
+import dev.rollcall.agent.http.request.ApiRequest;
 import io.vertx.core.Future;
 import io.vertx.ext.web.RoutingContext;
 import java.util.function.Consumer;
@@ -30,8 +31,8 @@ final class LatestSelection {
         Future<Selection> all = catalog.all();
         // Before the first list there is nothing to show.
         running = all.succeeded() && !all.result().paged()
-                ? all.result().readable(context).onSuccess(listener::accept)
-                : ReadScope.of(context).coversAll();
+                ? all.result().readable(ApiRequest.of(context)).onSuccess(listener::accept)
+                : ReadScope.of(ApiRequest.of(context)).coversAll();
         return running.onSuccess(done -> {
             if (outdated) {
                 var unused = update();

@@ -4,6 +4,7 @@ import dev.rollcall.agent.access.Permit;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.table.EndpointTable;
@@ -25,7 +26,7 @@ final class LossConfirmationHandler {
 
     void confirm(RoutingContext context) {
         String service = DiscoveryRoutes.serviceOf(context);
-        Permit permit = Permit.of(context);
+        Permit permit = Permit.of(ApiRequest.of(context));
         permit.require(List.of(service))
                 .compose(owner -> permit.write(backend -> table.confirmLosses(
                         service, permit.userOrAgent(), new EtcdKeyValue(new EtcdClient(context.vertx(), backend)))))

@@ -6,6 +6,7 @@ import dev.rollcall.agent.catalog.PagedList;
 import dev.rollcall.agent.catalog.Selection;
 import dev.rollcall.agent.http.ClientDisconnect;
 import dev.rollcall.agent.http.PartStream;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.registry.table.Subscription;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -43,7 +44,7 @@ final class PagedEventStream implements PartStream.Source {
         PagedEventStream events = new PagedEventStream(context, catalog, heartbeatMs);
         Subscription subscription = catalog.subscribe(events::wake);
         ClientDisconnect.handle(context.response(), events::wake);
-        ReadScope scope = ReadScope.of(context);
+        ReadScope scope = ReadScope.of(ApiRequest.of(context));
         scope.recheck(scope::coversAll, () -> {
             context.response().reset();
             events.wake();
@@ -90,7 +91,7 @@ final class PagedEventStream implements PartStream.Source {
                 "event: services\nid: " + all.index() + "\ndata: ",
                 "],\"removed\":[],\"reset\":true}\n\n",
                 Future::succeededFuture);
-        return catalog.scans().read(context, pages -> {
+        return catalog.scans().read(ApiRequest.of(context), pages -> {
             long startNanos = System.nanoTime();
             Promise<Void> sent = Promise.promise();
             send(list.parts(pages), stream, sent);

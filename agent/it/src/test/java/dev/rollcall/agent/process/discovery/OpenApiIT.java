@@ -299,7 +299,7 @@ class OpenApiIT {
         api.operations().stream()
                 .filter(operation -> operation.path().contains("{name}"))
                 .forEach(operation ->
-                        expect(400, Who.LOCAL, port, operation.route().replaceAll("\\{\\w+}", "_")));
+                        expect(400, Who.LOCAL, port, operation.route().replaceAll("\\{\\w+}", "_".repeat(513))));
         expect(403, Who.LOCAL, port, "POST /v1/agent/drain", "Origin", "http://example.com");
         expect(415, Who.LOCAL, port, "POST /dns-query x", "Content-Type", "text/plain");
 

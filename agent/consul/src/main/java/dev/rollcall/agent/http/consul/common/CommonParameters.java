@@ -3,6 +3,7 @@ package dev.rollcall.agent.http.consul.common;
 import dev.rollcall.agent.access.ToleratedRequests;
 import dev.rollcall.agent.base.GoDuration;
 import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.agent.http.request.ApiRequest;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.RoutingContext;
 import java.time.Duration;
@@ -16,8 +17,8 @@ public final class CommonParameters {
     /** Warns of parameters without an effect. Refuses a request for another cluster, which would get the data of this one. */
     public static void check(RoutingContext context, ToleratedRequests tolerated) {
         HttpServerRequest request = context.request();
-        tolerated.attach(context);
-        Consumer<String> warnings = ToleratedRequests.of(context);
+        ApiRequest.of(context).attach(tolerated);
+        Consumer<String> warnings = ToleratedRequests.of(ApiRequest.of(context));
         if (!request.getParam("peer", "").isEmpty()) {
             throw new RejectedException(
                     400, "Invalid query parameter: \"peer\": peers are not supported; leave it out");

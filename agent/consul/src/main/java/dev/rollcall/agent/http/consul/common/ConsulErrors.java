@@ -1,7 +1,6 @@
 package dev.rollcall.agent.http.consul.common;
 
-import dev.rollcall.agent.access.ChangeFailures;
-import dev.rollcall.agent.catalog.QueryFailures;
+import dev.rollcall.agent.catalog.DiscoveryErrors;
 import dev.rollcall.agent.consul.RefusedOperation;
 import dev.rollcall.agent.http.RequestFailures;
 import dev.rollcall.agent.http.StoreErrors;
@@ -16,10 +15,7 @@ public final class ConsulErrors {
 
     /** Responds to a failed request, whose body was read with this limit. */
     public static void send(RoutingContext context, int maxBodyBytes) {
-        if (QueryFailures.respond(context, ConsulResponse::error)) {
-            return;
-        }
-        Throwable cause = context.failure();
+        Throwable cause = DiscoveryErrors.ofChange(context.failure());
         EtcdException error = StoreErrors.of(cause);
         if (cause instanceof RefusedOperation refusal) {
             int status = switch (refusal.kind()) {
@@ -30,9 +26,7 @@ public final class ConsulErrors {
             };
             ConsulResponse.error(context, status, String.valueOf(refusal.getMessage()));
         } else if (error == null) {
-            if (!ChangeFailures.respond(context, ConsulResponse::error)) {
-                RequestFailures.respond(context, maxBodyBytes, ConsulResponse::error);
-            }
+            RequestFailures.respond(context, cause, maxBodyBytes, ConsulResponse::error);
         } else if (StoreErrors.isDenied(error)) {
             ConsulResponse.error(context, 403, "Permission denied: " + error.text());
         } else if (error.code() == GrpcStatus.UNAVAILABLE || error.code() == GrpcStatus.DEADLINE_EXCEEDED) {

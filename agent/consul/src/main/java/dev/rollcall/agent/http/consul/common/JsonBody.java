@@ -3,6 +3,7 @@ package dev.rollcall.agent.http.consul.common;
 import dev.rollcall.agent.access.ToleratedRequests;
 import dev.rollcall.agent.base.GoDuration;
 import dev.rollcall.agent.http.body.BodyReader;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.JsonSize;
@@ -79,8 +80,8 @@ public final class JsonBody extends JsonReader {
     public static JsonBody tolerant(RoutingContext context, Function<JsonBody, String> subject) {
         JsonBody body = of(context);
         String prefix = shortened(subject.apply(body)) + ": ";
-        body.warnings =
-                text -> ToleratedRequests.of(context).accept(prefix + text.replace("Request decode failed: ", ""));
+        body.warnings = text -> ToleratedRequests.of(ApiRequest.of(context))
+                .accept(prefix + text.replace("Request decode failed: ", ""));
         return body;
     }
 

@@ -18,6 +18,7 @@ import dev.rollcall.agent.http.consul.common.BlockingQueries;
 import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.common.ConsulErrors;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.agent.store.TokenFormats;
 import dev.rollcall.registry.table.Lookup;
 import io.vertx.core.Vertx;
@@ -132,7 +133,7 @@ public final class KvRoutes {
     }
 
     private Handlers handlers(RoutingContext context) {
-        Caller caller = TokenBackend.credentialsOf(gate.caller(context));
+        Caller caller = TokenBackend.credentialsOf(gate.caller(ApiRequest.of(context)));
         if (!caller.hasCredentials()) {
             return withoutToken;
         }
@@ -178,7 +179,7 @@ public final class KvRoutes {
 
     private Route mount(Router router, String path, HttpMethod method, BiConsumer<Handlers, RoutingContext> handler) {
         Route route = router.route(method, path).failureHandler(context -> {
-            gate.storeRefusals().noteFailure(context);
+            gate.storeRefusals().noteFailure(ApiRequest.of(context), context.failure());
             ConsulErrors.send(context, MAX_VALUE_BYTES);
         });
         boolean read = method.equals(HttpMethod.GET);
@@ -189,12 +190,12 @@ public final class KvRoutes {
         if (!(read || path.equals(TXN)) || !stores.readsAreOpen()) {
             // The store checks credentials itself.
             route.handler(context -> {
-                if (gate.caller(context).hasCredentials() || gate.actsAsAgent(context)) {
+                if (gate.caller(ApiRequest.of(context)).hasCredentials() || gate.actsAsAgent(ApiRequest.of(context))) {
                     context.next();
                 } else if (read) {
-                    gate.identifyReader(context);
+                    gate.identifyReader(ApiRequest.of(context));
                 } else {
-                    gate.identifyWriter(context);
+                    gate.identifyWriter(ApiRequest.of(context));
                 }
             });
         }

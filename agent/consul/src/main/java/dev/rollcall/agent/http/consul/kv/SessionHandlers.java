@@ -11,6 +11,7 @@ import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonSize;
 import io.vertx.core.buffer.Buffer;
@@ -40,7 +41,7 @@ final class SessionHandlers {
     }
 
     void create(RoutingContext context) {
-        bodies.read(context, body -> sessions.create(parse(body), ToleratedRequests.of(context)))
+        bodies.read(context, body -> sessions.create(parse(body), ToleratedRequests.of(ApiRequest.of(context))))
                 .onSuccess(id -> ConsulResponse.json(context, new JsonObject().put("ID", id)))
                 .onFailure(context::fail);
     }

@@ -10,6 +10,7 @@ import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
@@ -47,14 +48,15 @@ final class TxnHandler {
                     if (operations.stream().noneMatch(Operation::isWrite)) {
                         return read(context, operations);
                     }
-                    if (gate.caller(context).hasCredentials() || gate.actsAsAgent(context)) {
+                    if (gate.caller(ApiRequest.of(context)).hasCredentials()
+                            || gate.actsAsAgent(ApiRequest.of(context))) {
                         return write(context, operations);
                     }
                     int bytes = body.length;
                     context.put(PENDING, (Runnable) () -> bodyMemory
                             .hold(bytes, () -> write(context, operations))
                             .onFailure(context::fail));
-                    gate.identifyWriter(context);
+                    gate.identifyWriter(ApiRequest.of(context));
                     return Future.succeededFuture();
                 })
                 .onFailure(context::fail);

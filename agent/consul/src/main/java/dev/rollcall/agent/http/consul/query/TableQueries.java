@@ -2,7 +2,7 @@ package dev.rollcall.agent.http.consul.query;
 
 import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.agent.catalog.Catalog;
-import dev.rollcall.agent.catalog.IncompleteLists;
+import dev.rollcall.agent.catalog.DiscoveryErrors;
 import dev.rollcall.agent.catalog.PagedList;
 import dev.rollcall.agent.catalog.filter.Filter;
 import dev.rollcall.agent.http.ListResponses;
@@ -11,6 +11,7 @@ import dev.rollcall.agent.http.consul.common.BlockingParameters;
 import dev.rollcall.agent.http.consul.common.BlockingQueries;
 import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.registry.table.Lookup;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
@@ -98,7 +99,7 @@ public final class TableQueries {
 
     public void send(RoutingContext context, PagedList<?> list) {
         ConsulResponse.jsonHead(context);
-        list.send(context, catalog.scans());
+        list.send(ApiRequest.of(context), catalog.scans());
     }
 
     /**
@@ -170,7 +171,8 @@ public final class TableQueries {
                             ? Math.min(UNKNOWN_INDEX_WAIT_MS, parameters.waitMs())
                             : parameters.timeoutMs(),
                     wake -> {
-                        ReadScope.of(context).recheck(() -> topic.read().get(), wake);
+                        ReadScope.of(ApiRequest.of(context))
+                                .recheck(() -> topic.read().get(), wake);
                         // The response reads again, and reports a failure.
                         return topic.subscribe()
                                 .apply(() -> topic.read().get().onComplete(list -> {
@@ -194,8 +196,9 @@ public final class TableQueries {
             if (!CommonParameters.accepts(context, lookup.isOutdated() ? Math.max(1, lookup.ageMs()) : 0)) {
                 throw noLeader();
             }
-            IncompleteLists.mark(
-                    context, (list instanceof Lookup.Found found ? IncompleteLists.require(found) : list).incomplete());
+            ListResponses.markIncomplete(
+                    context,
+                    (list instanceof Lookup.Found found ? DiscoveryErrors.requireListed(found) : list).incomplete());
             setHeaders(context, indexes.after(known, topic, list));
             respond.accept(list);
         });

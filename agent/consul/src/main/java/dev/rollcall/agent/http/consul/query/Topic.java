@@ -3,6 +3,7 @@ package dev.rollcall.agent.http.consul.query;
 import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.catalog.Selection;
+import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.Subscription;
 import io.vertx.core.Future;
@@ -23,7 +24,7 @@ public record Topic<S extends Lookup.Result>(
 
     /** Returns the topic of one service. */
     public static Topic<Lookup.Found> service(RoutingContext context, Lookup lookup, String name) {
-        ReadScope scope = ReadScope.of(context);
+        ReadScope scope = ReadScope.of(ApiRequest.of(context));
         return new Topic<>(
                 () -> scope.read(name, () -> lookup.find(name)),
                 found -> found.view().index(),
@@ -32,6 +33,6 @@ public record Topic<S extends Lookup.Result>(
 
     /** Returns the topic of all services that a request may read. */
     public static Topic<Selection> all(RoutingContext context, Catalog catalog, ToLongFunction<Selection> index) {
-        return new Topic<>(() -> catalog.all(context), index, catalog::subscribe);
+        return new Topic<>(() -> catalog.all(ApiRequest.of(context)), index, catalog::subscribe);
     }
 }

@@ -1,11 +1,9 @@
-package dev.rollcall.agent.catalog;
+package dev.rollcall.agent.http.request;
 
-import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.agent.http.ClientDisconnect;
 import dev.rollcall.agent.http.PartStream;
 import dev.rollcall.agent.http.body.RejectedException;
 import io.vertx.core.Future;
-import io.vertx.core.Handler;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
@@ -18,11 +16,12 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Passes queries over all services to a voter, and its responses to the client as fast as that reads them. Thread-safe. */
-final class Forwarding {
+public final class Forwarding {
     private static final long TIMEOUT_MS = 10_000;
     /** A voter without a quorum still responds at once. */
     private static final long OUTAGE_TIMEOUT_MS = 1_000;
@@ -34,12 +33,16 @@ final class Forwarding {
     private final VoterClient voter;
     private final AtomicInteger open = new AtomicInteger();
 
-    Forwarding(VoterClient voter) {
+    public Forwarding(VoterClient voter) {
         this.voter = voter;
     }
 
-    /** @param withoutVoter handles the request if no voter does */
-    void handle(RoutingContext context, boolean outage, Handler<RoutingContext> withoutVoter) {
+    /**
+     * @param onRevoked receives the task that ends the request when its caller loses a permission
+     * @param withoutVoter handles the request if no voter does
+     */
+    public void handle(ApiRequest query, boolean outage, Consumer<Runnable> onRevoked, Runnable withoutVoter) {
+        RoutingContext context = query.context;
         if (open.incrementAndGet() > voter.maxRequests()) {
             open.decrementAndGet();
             throw new RejectedException(
@@ -54,24 +57,19 @@ final class Forwarding {
                 request.params().contains("index") ? BLOCKING_TIMEOUT_MS : outage ? OUTAGE_TIMEOUT_MS : TIMEOUT_MS;
         voter.send(request.method(), uri(request), headers, timeoutMs, sent -> {
                     ClientDisconnect.handle(context.response(), sent::reset);
-                    ReadScope scope = ReadScope.of(context);
-                    scope.recheck(() -> scope.coversAll().expecting(all -> all), sent::reset);
+                    onRevoked.accept(sent::reset);
                 })
                 .transform(response -> {
                     if (response.succeeded()) {
                         return relay(context, response.result());
                     }
                     if (!context.response().closed()) {
-                        withoutVoter.handle(context);
+                        withoutVoter.run();
                     }
                     return Future.succeededFuture();
                 })
-                .onComplete(ended -> {
-                    open.decrementAndGet();
-                    if (ended.failed() && !context.response().headWritten()) {
-                        context.fail(ended.cause());
-                    }
-                });
+                .onComplete(ended -> open.decrementAndGet())
+                .onFailure(query::fail);
     }
 
     /** The token of the client stays here. This agent has checked the datacenter, whose name is its own. */
@@ -122,8 +120,8 @@ final class Forwarding {
             return next.future().compose(part -> stream.write(part == null ? Buffer.buffer() : part, part == null));
         }
 
-        private static CatalogException lost() {
-            return new CatalogException("the voter has not completed its response: try again");
+        private static RejectedException lost() {
+            return new RejectedException(503, "the voter has not completed its response: try again");
         }
     }
 }

@@ -1,10 +1,12 @@
-package dev.rollcall.agent.catalog;
+package dev.rollcall.agent.http.request;
 
 import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.tls.TlsCredentials;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClientAgent;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpClientRequest;
@@ -26,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * other. Thread-safe.
  */
 public final class VoterClient {
+    /** Route of the search for instances. */
+    public static final String SEARCH_PATH = "/v1/instances/search";
+
     private static final int CONNECT_TIMEOUT_MS = 2_000;
     /** Thousands of agents must not keep connections that they seldom need. */
     private static final int IDLE_SECONDS = 5;
@@ -78,10 +83,10 @@ public final class VoterClient {
     public Future<HttpClientResponse> send(
             HttpMethod method, String uri, MultiMap headers, long timeoutMs, Consumer<HttpClientRequest> onSent) {
         String current = member.get();
-        boolean search = uri.startsWith(Catalog.SEARCH_PATH);
+        boolean search = uri.startsWith(SEARCH_PATH);
         Long since = missing.get(search);
         if (current == null || (since != null && System.nanoTime() - since < WITHOUT_ROUTE_NANOS)) {
-            return Future.failedFuture(new CatalogException("no voter answers queries"));
+            return Future.failedFuture(new RejectedException(503, "no voter answers queries"));
         }
         Endpoint endpoint = Endpoint.parse(current);
         RequestOptions options = new RequestOptions()
@@ -109,15 +114,21 @@ public final class VoterClient {
                 if (response.statusCode() == 404 || response.statusCode() == 421) {
                     missing.put(search, System.nanoTime());
                     response.resume();
-                    throw new CatalogException(current + " does not answer queries");
+                    throw new RejectedException(503, current + " does not answer queries");
                 }
                 if (response.statusCode() == 401 || response.statusCode() == 403) {
                     response.resume();
-                    throw new CatalogException(current + " refuses the user of this agent");
+                    throw new RejectedException(503, current + " refuses the user of this agent");
                 }
                 return response;
             });
         });
+    }
+
+    /** Returns the body of a response with status 200. */
+    public Future<Buffer> get(String uri, long timeoutMs) {
+        return send(HttpMethod.GET, uri, MultiMap.caseInsensitiveMultiMap(), timeoutMs, request -> {})
+                .compose(response -> response.resume().body().expecting(body -> response.statusCode() == 200));
     }
 
     private synchronized HttpClientAgent client(boolean encrypted) {

@@ -1,0 +1,70 @@
+package dev.rollcall.agent.catalog;
+
+import dev.rollcall.agent.catalog.filter.FilterException;
+import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.registry.local.NotSavedException;
+import dev.rollcall.registry.local.RegistrationRefusedException;
+import dev.rollcall.registry.local.RequestFailedException;
+import dev.rollcall.registry.local.UnknownServiceException;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.table.Lookup;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/** Gives the errors of discovery the statuses that all APIs share, as a {@link RejectedException}. Other errors pass unchanged. */
+public final class DiscoveryErrors {
+    private DiscoveryErrors() {}
+
+    /** Translates the error of a lookup or a catalog query. */
+    public static Throwable ofQuery(Throwable cause) {
+        int status = status(cause);
+        return status == 0 ? cause : new RejectedException(status, String.valueOf(cause.getMessage()));
+    }
+
+    /** Translates the error of a request that may have changed something. */
+    public static Throwable ofChange(Throwable cause) {
+        return cause instanceof TimeoutException
+                ? new RejectedException(
+                        503, "the store has not responded in time, so a change may still take effect: try again")
+                : ofQuery(cause);
+    }
+
+    private static int status(@Nullable Throwable cause) {
+        if (cause instanceof RequestFailedException failed) {
+            return switch (failed.kind()) {
+                case UNKNOWN -> 404;
+                case CONFLICT -> 409;
+                case UNAVAILABLE -> 503;
+            };
+        }
+        if (cause instanceof RegistrationRefusedException refused) {
+            return refused.isDenied() ? 403 : 503;
+        }
+        if (cause instanceof NotSavedException) {
+            return 500;
+        }
+        if (cause instanceof CatalogException || cause instanceof Lookup.NotLoadedException) {
+            return 503;
+        }
+        if (cause instanceof InvalidServiceException || cause instanceof FilterException) {
+            return 400;
+        }
+        return cause instanceof UnknownServiceException ? 404 : 0;
+    }
+
+    /**
+     * Returns its argument.
+     *
+     * @throws RejectedException if the list is empty only because of the table's limit in bytes
+     */
+    public static Lookup.Found requireListed(Lookup.Found found) {
+        if (found.isLeftOut()) {
+            throw new RejectedException(
+                    503,
+                    "this agent has no memory for the instances of "
+                            + found.view().name()
+                            + " (see rollcall_table_limit_bytes): ask another agent, give this one more memory, or remove instances");
+        }
+        return found;
+    }
+}
