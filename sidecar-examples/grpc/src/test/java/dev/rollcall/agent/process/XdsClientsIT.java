@@ -8,6 +8,7 @@ import dev.rollcall.agent.cli.Commands;
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.examples.grpc.XdsExample;
+import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.fixture.Await;
 import io.grpc.Server;
 import io.vertx.core.json.JsonObject;
@@ -203,11 +204,11 @@ class XdsClientsIT {
     void clientsPreferTheirZoneAndAcceptRandomRegistrations() throws Exception {
         startVoter();
         AgentMonitor agent = new AgentMonitor(voter);
-        List<XdsTraffic> clients = clients("hello", "--endpoints=127.0.0.1:" + voter, "--zone=near");
-        register("hello", "a", 100, "near");
-        register("hello", "b", 100, "far");
+        List<XdsTraffic> clients = clients("Order_Service.v2", "--endpoints=127.0.0.1:" + voter, "--zone=near");
+        register("Order_Service.v2", "a", 100, "near");
+        register("Order_Service.v2", "b", 100, "far");
         clients.forEach(client -> client.awaitInstances("a"));
-        register("hello", "c", 300, "far");
+        register("Order_Service.v2", "c", 300, "far");
         assertShares(clients, Map.of("a", 50, "b", 12, "c", 38));
 
         Random random = new Random(Long.getLong("test.seed", 1));
@@ -220,7 +221,7 @@ class XdsClientsIT {
         for (int round = 0; round < 60; round++) {
             request("PUT /v1/agent/service/register "
                     + JsonObject.of(
-                            "Name", "hello",
+                            "Name", "Order_Service.v2",
                             "ID", "r" + round % 8,
                             "Address", addresses.get(random.nextInt(addresses.size())),
                             "Port", ports.get(random.nextInt(ports.size())),
@@ -236,7 +237,7 @@ class XdsClientsIT {
                                                     .get(random.nextInt(3)))));
             clients.get(0).results(clients.get(0).calls(), 10);
         }
-        register("hello", "last", 100, "");
+        register("Order_Service.v2", "last", 100, "");
         IntStream.range(0, 8).forEach(i -> request("PUT /v1/agent/service/deregister/r" + i));
         clients.forEach(client -> client.awaitInstances("last"));
         assertEquals(
@@ -273,7 +274,7 @@ class XdsClientsIT {
         callers.addUser(owner, voter, "reader", "READ", "rollcall/instances/hello/");
         callers.ok(voter, "auth", "init", "--directory=" + directory.resolve("passwords"));
         register("hello", "a", 100, "");
-        register("secret", "s", 100, "");
+        register("Top_Secret", "s", 100, "");
         Function<String, String[]> as = name -> new String[] {
             "--endpoints=https://127.0.0.1:" + voter,
             "--cacert=" + certs + "/ca.crt",
@@ -292,14 +293,16 @@ class XdsClientsIT {
         assertTrue(anonymous.results(0, 1).get(0).contains("send a token"));
         anonymous.close();
 
-        List<XdsTraffic> denied = secureClients("secret", as.apply("client-reader"));
+        List<XdsTraffic> denied = secureClients("Top_Secret", as.apply("client-reader"));
         denied.forEach(client -> assertFalse(client.results(0, 10).contains("s"), client.toString()));
-        assertTrue(agent.log().contains("needs read permission on rollcall/instances/secret/"), agent::log);
+        assertTrue(
+                agent.log().contains("needs read permission on rollcall/instances/" + Labels.of("Top_Secret") + "/"),
+                agent::log);
         Who root = callers.logIn(
                 voter,
                 "root",
                 Files.readString(directory.resolve("passwords/root.password")).strip());
-        String range = Callers.range("rollcall/instances/secret/");
+        String range = Callers.range("rollcall/instances/" + Labels.of("Top_Secret") + "/");
         callers.etcd(root, voter, "auth/role/grant", "{'name':'reader','perm':{'permType':'READ'," + range + "}}");
         denied.forEach(client -> client.awaitInstances("s"));
         callers.etcd(root, voter, "auth/role/revoke", "{'role':'reader'," + range + "}");

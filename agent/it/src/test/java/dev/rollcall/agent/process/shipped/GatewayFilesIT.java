@@ -11,6 +11,7 @@ import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.agent.process.DnsAgent;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.agent.process.TestCluster;
+import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonArray;
@@ -124,6 +125,19 @@ class GatewayFilesIT {
         register("web", "w", "127.0.0.1", 1);
         start(file);
         assertStrangersAreRefused(base);
+    }
+
+    @Test
+    void envoyRoutesByRegisteredNameAndByLabel() throws Exception {
+        register("order_service", "a", "127.0.0.2", 1);
+        register("Order.API", "b", "127.0.0.3", 1);
+        register("ORDER.api", "c", "127.0.0.3", 1);
+        start(PRINTED);
+        Map.of("order_service", 202, Labels.of("order_service"), 202, "Order.API:80", 203)
+                .forEach((host, status) ->
+                        Await.until(host, () -> status(request("GET / HTTP/1.1", "Host: " + host)) == status));
+        assertEquals(
+                0, new JsonObject(atAgent("GET /v1/agent")).getJsonObject("xds").getInteger("rejections"));
     }
 
     @Test
