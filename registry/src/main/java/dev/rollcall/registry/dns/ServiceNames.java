@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.function.LongConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,16 +87,9 @@ final class ServiceNames {
     private boolean hasNamesBelow(String id, String name) {
         Endings known = endings;
         if (known == null) {
-            known = new Endings(new TreeSet<>(), new TreeSet<>());
-            for (String each : parts().instances().keySet()) {
-                known.ids().add(reversed(each));
-            }
-            for (String tag : parts().tags().keySet()) {
-                known.names().add(reversed(tag));
-            }
-            for (String zone : parts().zones().keySet()) {
-                known.names().add(reversed(zone + "." + ZONE));
-            }
+            Stream<String> zones = parts().zones().keySet().stream().map(zone -> zone + "." + ZONE);
+            Stream<String> names = Stream.concat(parts().tags().keySet().stream(), zones);
+            known = new Endings(reversed(parts().instances().keySet().stream()), reversed(names));
             endings = known;
         }
         return hasEnding(known.ids(), "-" + id) || hasEnding(known.names(), "." + name);
@@ -105,6 +99,10 @@ final class ServiceNames {
         String prefix = reversed(ending);
         String next = reversedNames.ceiling(prefix);
         return next != null && next.startsWith(prefix);
+    }
+
+    private static NavigableSet<String> reversed(Stream<String> texts) {
+        return new TreeSet<>(texts.map(ServiceNames::reversed).toList());
     }
 
     private static String reversed(String text) {

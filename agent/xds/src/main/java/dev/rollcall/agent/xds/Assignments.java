@@ -75,16 +75,18 @@ final class Assignments {
                 zone,
                 endpoints.stream().map(Endpoint::zone).toList(),
                 endpoints.stream().mapToLong(Endpoint::weight).toArray());
+        long[] weights = new long[shares.length];
         double[] totals = new double[2];
         for (int i = 0; i < shares.length; i++) {
-            totals[priority(shares[i])] += (double) share(endpoints.get(i), shares[i]);
+            weights[i] = shares[i] > 0 ? shares[i] : endpoints.get(i).weight();
+            totals[priority(shares[i])] += (double) weights[i];
         }
         Map<Locality, LocalityEndpoints.Builder> localities = new LinkedHashMap<>();
         for (int i = 0; i < shares.length; i++) {
             Endpoint endpoint = endpoints.get(i);
             int priority = priority(shares[i]);
             double scale = Math.min(1, (double) MAX_TOTAL / totals[priority]);
-            int weight = (int) Math.max(1, Math.round((double) share(endpoint, shares[i]) * scale));
+            int weight = (int) Math.max(1, Math.round((double) weights[i] * scale));
             LocalityEndpoints.Builder group = localities.computeIfAbsent(
                     Locality.newBuilder()
                             .setZone(endpoint.zone())
@@ -102,10 +104,6 @@ final class Assignments {
 
     private static int priority(long share) {
         return share > 0 ? 0 : 1;
-    }
-
-    private static long share(Endpoint endpoint, long ofZone) {
-        return ofZone > 0 ? ofZone : endpoint.weight();
     }
 
     private static LbEndpoint encode(Endpoint endpoint, int weight) {

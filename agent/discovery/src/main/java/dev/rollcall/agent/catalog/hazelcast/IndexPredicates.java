@@ -20,21 +20,21 @@ final class IndexPredicates {
     /** Returns the indexable part of a filter; null if there is none. */
     static @Nullable Expression indexed(Expression filter) {
         if (filter instanceof Expression.And and) {
-            List<Expression> parts = and.operands().stream()
-                    .map(IndexPredicates::indexed)
-                    .filter(Objects::nonNull)
-                    .toList();
+            List<Expression> parts = indexed(and.operands());
             return parts.isEmpty() ? null : parts.size() == 1 ? parts.get(0) : new Expression.And(parts);
         }
         if (filter instanceof Expression.Or or) {
-            boolean all = or.operands().stream().allMatch(operand -> indexed(operand) != null);
-            return all
-                    ? new Expression.Or(or.operands().stream()
-                            .map(operand -> Objects.requireNonNull(indexed(operand)))
-                            .toList())
-                    : null;
+            List<Expression> parts = indexed(or.operands());
+            return parts.size() == or.operands().size() ? new Expression.Or(parts) : null;
         }
         return predicateOf(filter) == null ? null : filter;
+    }
+
+    private static List<Expression> indexed(List<Expression> operands) {
+        return operands.stream()
+                .map(IndexPredicates::indexed)
+                .filter(Objects::nonNull)
+                .toList();
     }
 
     /** Returns the predicate for an expression returned by {@link #indexed}. */

@@ -123,12 +123,8 @@ final class ResponseBodies {
         if (lastSent != null) {
             lastSent.services().forEach(view -> known.put(view.name(), view));
         }
-        List<ServiceView> changed = new ArrayList<>();
-        for (ServiceView view : snapshot.services()) {
-            if (known.remove(view.name()) != view) {
-                changed.add(view);
-            }
-        }
+        List<ServiceView> changed = new ArrayList<>(snapshot.services());
+        changed.removeIf(view -> known.remove(view.name()) == view);
         if (lastSent != null && changed.isEmpty() && known.isEmpty()) {
             return null;
         }
