@@ -78,6 +78,9 @@ final class InstanceReconciler implements SharedLease.Holder {
         /** Returns the instance as this agent would write it. */
         Instance instance(AgentIdentity agent);
 
+        /** Another owner has the id. Returns whether the instance continues with another one. */
+        boolean giveWayTo(Instance other);
+
         /** The store has this record of an earlier run of the agent, which may have ended with a {@link Handover}. */
         void found(Instance earlier, boolean handedOver);
 
@@ -345,7 +348,7 @@ final class InstanceReconciler implements SharedLease.Holder {
             wanted = desired.instance(agent);
         }
         if (stored != null && !owns(stored)) {
-            return handleConflict(stored.agent());
+            return desired.giveWayTo(stored) ? Future.succeededFuture() : handleConflict(stored.agent());
         }
         if (conflictingAgent != null) {
             conflictingAgent = null;

@@ -348,6 +348,11 @@ public final class LocalServices {
         }
 
         @Override
+        public void idChanged() {
+            loop.run(registrations::refresh);
+        }
+
+        @Override
         public void conflictChanged() {
             registrations.changed();
         }

@@ -50,6 +50,9 @@ final class Registration implements InstanceReconciler.Desired {
     /** The definition with the last known address of this host. It has a placeholder until {@link #start}. */
     private ServiceDefinition definition;
 
+    /** Replaces a default id that an instance at another address or port has; null for none. */
+    private @Nullable String distinctId;
+
     private State state;
     /** Changes only from {@link Source#REQUEST} to {@link Source#CONFIGURATION}. */
     private Source source;
@@ -91,6 +94,9 @@ final class Registration implements InstanceReconciler.Desired {
 
         /** See {@link Registration#isInConflict}. */
         default void conflictChanged() {}
+
+        /** The registration needs a {@link Registration#refresh}, which changes its id. */
+        default void idChanged() {}
 
         /** The store had a record with the name of this agent: that of an earlier run, or of another agent with this name. */
         default void foundOwnName() {}
@@ -279,7 +285,10 @@ final class Registration implements InstanceReconciler.Desired {
      * Applies a change of the definition or of the host's addresses. Starts the registration once the address is known.
      */
     void refresh() {
-        ServiceDefinition updated = shared.addresses().complete(declared);
+        ServiceDefinition named = distinctId == null || declared.id() != null
+                ? declared
+                : declared.toBuilder().id(distinctId).build();
+        ServiceDefinition updated = shared.addresses().complete(named);
         if (state == State.STOPPED || updated == null) {
             return;
         }
@@ -403,6 +412,19 @@ final class Registration implements InstanceReconciler.Desired {
     /** Stops the registration like {@link #stop}, and deletes what outlasts a restart of the agent. */
     Future<Void> deregister() {
         return Future.join(criticalTimer.remove(), stop()).mapEmpty();
+    }
+
+    @Override
+    public boolean giveWayTo(Instance other) {
+        String address = String.valueOf(definition.address());
+        String distinct = definition.distinctId(address);
+        boolean sameEndpoint = other.address().equalsIgnoreCase(address) && other.port() == definition.port();
+        if (declared.id() != null || sameEndpoint || distinct.equals(id())) {
+            return false;
+        }
+        distinctId = distinct;
+        shared.owner().idChanged();
+        return true;
     }
 
     @Override

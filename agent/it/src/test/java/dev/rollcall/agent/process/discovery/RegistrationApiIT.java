@@ -28,6 +28,8 @@ class RegistrationApiIT {
     private static final String PLAIN = " {'port':80,'checks':[]}";
     private static final String TTL = " {'port':80,'checks':[{'ttl':'1h'}]}";
 
+    private static final String LONG = "l".repeat(62);
+
     private final Callers callers = new Callers(null);
     private final int client = TestCluster.ports(1).get(0);
     private AgentProcess n1;
@@ -37,7 +39,9 @@ class RegistrationApiIT {
     @BeforeAll
     void start(@TempDir Path directory) throws IOException {
         Path file = Files.writeString(
-                directory.resolve("services.yaml"), "services: [{name: Of_File, id: F.1, port: 80, checks: []}]");
+                directory.resolve("services.yaml"),
+                "services: [{name: Of_File, id: F.1, port: 80, checks: []}, {name: %s, port: 1}, {name: %<s, port: 2}]"
+                        .formatted(LONG));
         Path consul = Files.writeString(directory.resolve("consul.hcl"), "service { name = \"hcl\" }");
         n1 = AgentProcess.singleVoter("n1", directory)
                 .withArguments(
@@ -56,6 +60,8 @@ class RegistrationApiIT {
                         "--name=c1",
                         "--join=127.0.0.1:" + voter,
                         "--hold-used-only",
+                        "--service=" + LONG,
+                        "--service-port=3",
                         "--data-dir=" + directory.resolve("c1"),
                         "--listen-client-urls=http://127.0.0.1:" + client));
         n1.start();
@@ -122,6 +128,24 @@ class RegistrationApiIT {
         expect(409, label, voter, "POST " + path + "t/override {'drain':true}");
         expect(200, "draining", voter, "POST " + path + label + "/override {'drain':true}");
         expect(200, label, client, "DELETE " + path + "t");
+    }
+
+    @Test
+    void defaultIdsThatAreCutStayDistinct() {
+        String list = "GET /v1/services/" + LONG + "?all=true";
+        Await.until(
+                "three instances",
+                () -> new JsonObject(send(voter, list).body())
+                                .getJsonArray("instances")
+                                .size()
+                        == 3);
+        expect(200, "'id':'" + LONG + "'", voter, list);
+        for (Object instance : new JsonObject(send(voter, list).body()).getJsonArray("instances")) {
+            String id = ((JsonObject) instance).getString("id");
+            for (int port : List.of(voter, client)) {
+                awaitText(port, "GET /v1/services/" + LONG + "/instances/" + id + "/checks", "tcp");
+            }
+        }
     }
 
     @Test

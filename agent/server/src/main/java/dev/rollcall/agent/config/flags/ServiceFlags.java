@@ -86,7 +86,8 @@ final class ServiceFlags {
                 configDirs(agent),
                 node,
                 defaultAddress,
-                zone);
+                zone,
+                agent);
     }
 
     private @Nullable ConfigDirs configDirs(String agent) throws ConfigException {

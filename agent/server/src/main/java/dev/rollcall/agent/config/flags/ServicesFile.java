@@ -7,6 +7,7 @@ import dev.rollcall.agent.definition.ServiceFiles;
 import dev.rollcall.agent.definition.ServiceSource;
 import dev.rollcall.agent.definition.ServiceSource.Configured;
 import dev.rollcall.agent.definition.YamlNode;
+import dev.rollcall.agent.registration.DefaultIds;
 import dev.rollcall.agent.registration.Registrar;
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.registry.local.NodeSettings;
@@ -47,7 +48,8 @@ final class ServicesFile {
             @Nullable ConfigDirs configDirs,
             NodeSettings node,
             @Nullable String defaultAddress,
-            String defaultZone)
+            String defaultZone,
+            String agent)
             implements ServiceSource {
         /** Reads the files at the start. */
         Configured load(List<String> warnings) throws ConfigException {
@@ -116,7 +118,8 @@ final class ServicesFile {
                     throw new ConfigException(text.getKey() + ": " + e.line());
                 }
             }
-            return services.values().stream().map(Placed::service).toList();
+            return DefaultIds.distinct(
+                    services.values().stream().map(Placed::service).toList(), agent, warnings);
         }
     }
 
@@ -144,13 +147,8 @@ final class ServicesFile {
             if (known && !entry.isEmpty()) {
                 for (YamlNode item : entry.value().asList("services")) {
                     ServiceDefinition service = ServiceConfig.ofFile(item, warnings);
-                    add(
-                            service.address() == null
-                                    ? service.toBuilder()
-                                            .address(source.defaultAddress())
-                                            .build()
-                                    : service,
-                            item.place());
+                    String address = service.address() == null ? source.defaultAddress() : service.address();
+                    add(service.toBuilder().address(address).build(), item.place());
                 }
             }
         }
