@@ -16,13 +16,12 @@ import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Sends requests to the first agent that responds, and explains their failures. The parameter {@code field} names a field that
- * distinguishes the response of an agent from that of another program.
+ * distinguishes the response of an agent from that of another program; null if the endpoint is known to be an agent.
  */
 final class AgentHttp implements AgentApi {
 
@@ -85,7 +84,6 @@ final class AgentHttp implements AgentApi {
         return list;
     }
 
-    /** @param field null if the response need not have a body */
     JsonReader send(String method, String path, String body, @Nullable String field, Duration timeout) {
         return request(method, path, body, field, timeout).json();
     }
@@ -122,7 +120,11 @@ final class AgentHttp implements AgentApi {
                 if (response.ok() && (field == null || response.json().has(field))) {
                     return response;
                 }
-                problems.add(whyNoAgent(endpoint, response).orElseThrow(() -> refusal(endpoint, response)));
+                String problem = field == null ? null : whyNoAgent(endpoint, response);
+                if (problem == null) {
+                    throw refusal(endpoint, response);
+                }
+                problems.add(problem);
             } catch (IOException e) {
                 String problem = isSilence(e) ? null : Diagnosis.whyNoAgent(this, endpoint, false);
                 if (problem != null) {
@@ -141,16 +143,16 @@ final class AgentHttp implements AgentApi {
         throw new CommandException(String.join("; ", problems));
     }
 
-    private Optional<String> whyNoAgent(Endpoint endpoint, HttpResult response) {
+    private @Nullable String whyNoAgent(Endpoint endpoint, HttpResult response) {
         int status = response.status();
         // A proxy in front of an agent responds with 502 to 504.
         if (status == 401 || (status >= 502 && status <= 504)) {
-            return Optional.empty();
+            return null;
         }
         String problem = Diagnosis.whyNoAgent(this, endpoint, false);
         return problem == null && status == 404 && response.body().startsWith("<html>")
-                ? Optional.of(endpoint + " serves only metrics and probes: name the client port with --endpoints")
-                : Optional.ofNullable(problem);
+                ? endpoint + " serves only metrics and probes: name the client port with --endpoints"
+                : problem;
     }
 
     private CommandException refusal(Endpoint endpoint, HttpResult response) {

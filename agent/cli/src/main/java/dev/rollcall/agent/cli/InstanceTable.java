@@ -28,7 +28,7 @@ final class InstanceTable {
                     port == 0 ? address : new Authority(address, port),
                     instance.text("status"),
                     instance.text("zone"),
-                    instance.number("weight"),
+                    instance.number("effectiveWeight", instance.number("weight")),
                     String.join(",", instance.texts("tags")),
                     instance.flag("external") ? "yes" : "",
                     instance.text("registeredId"));

@@ -2,9 +2,14 @@ package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.cli.run.Launcher;
 import dev.rollcall.agent.cli.run.Registration;
-import io.vertx.core.json.JsonObject;
+import dev.rollcall.net.registration.AgentRegistration;
+import dev.rollcall.registry.model.JsonReader;
+import io.vertx.core.json.Json;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -13,19 +18,17 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Registers the process of {@code rollcall run} with the agent of this host, through Consul's API. An additional TTL check ends
+ * Registers the process of {@code rollcall run} with the agent of this host. An additional TTL check ends
  * the registration if this command is killed. All requests run on one thread, so no heartbeat follows the deregistration.
- *
- * <p>The drain is a deregistration, for which the agent writes the status draining first. Maintenance mode would stop the timer
- * of that check, so a kill during the drain delay would leave the instance for ever.
  */
-final class LocalRegistration implements Registration {
+final class LocalRegistration implements Registration, AgentRegistration.Transport {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Pattern OWNER = Pattern.compile("process (\\d{1,18}) .*");
     private static final int NOT_FOUND = 404;
 
     private final LastingCommand command;
     private final ServiceOptions service;
+    private final AgentRegistration agent;
     private final String checkId;
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
 
@@ -35,26 +38,20 @@ final class LocalRegistration implements Registration {
     LocalRegistration(LastingCommand command, ServiceOptions service) {
         this.command = command;
         this.service = service;
+        this.agent = new AgentRegistration(this, service.name(), service.id());
         this.checkId = "run:" + service.id();
     }
 
     @Override
     public CompletableFuture<?> open() {
-        return CompletableFuture.runAsync(
-                () -> {
-                    requireUnused();
-                    register("critical");
-                    registered = true;
-                },
-                thread);
+        return CompletableFuture.runAsync(this::registerFirst, thread);
     }
 
     /** A second command with the same ID would deregister the instance of the first one when it ends. */
-    private void requireUnused() {
-        JsonObject checks =
-                command.request(http -> http.get("/v1/agent/checks", null).source());
-        Matcher owner =
-                OWNER.matcher(checks.getJsonObject(checkId, new JsonObject()).getString("Notes", ""));
+    private void registerFirst() {
+        String address = agentAddress();
+        JsonReader checks = command.request(http -> http.get("/v1/agent/checks", null));
+        Matcher owner = OWNER.matcher(checks.child(checkId).text("Notes"));
         if (owner.matches()
                 && ProcessHandle.of(Long.parseLong(owner.group(1)))
                         .filter(process -> describe(process).equals(owner.group()))
@@ -62,6 +59,8 @@ final class LocalRegistration implements Registration {
             throw new CommandException("process " + owner.group(1) + " has registered " + service.id()
                     + ": stop it, or use another --service-port or --service-id");
         }
+        register(address, "starting");
+        registered = true;
     }
 
     private static String describe(ProcessHandle process) {
@@ -69,22 +68,17 @@ final class LocalRegistration implements Registration {
                 + process.info().startInstant().orElse(Instant.EPOCH);
     }
 
-    private void register(String status) {
-        JsonObject self =
-                command.request(http -> http.get("/v1/agent/self", "Member").source());
-        JsonObject definition = service.definition(self.getJsonObject("Member").getString("Addr"));
-        definition
-                .getJsonArray("Checks")
-                .add(new JsonObject()
-                        .put("CheckID", checkId)
-                        // The agent knows this name: the instance is starting at first, and ends one TTL after the
-                        // check.
-                        .put("Name", "rollcall run")
-                        .put("Notes", describe(Launcher.process()))
-                        .put("Status", status)
-                        .put("TTL", service.ttl().toMillis() + "ms")
-                        .put("DeregisterCriticalServiceAfter", "1m"));
-        put("service/register?replace-existing-checks=true", definition.encode());
+    private String agentAddress() {
+        JsonReader self = command.request(http -> http.get("/v1/agent/self", "Member"));
+        return self.child("Member").text("Addr");
+    }
+
+    private void register(String agentAddress, String status) {
+        Map<String, Object> beat = AgentRegistration.ttlCheck(checkId, "rollcall run", service.ttl(), status, true);
+        beat.put("notes", describe(Launcher.process()));
+        List<Map<String, Object>> checks = new ArrayList<>(service.checks(agentAddress));
+        checks.add(beat);
+        agent.register(service.entry(), checks);
     }
 
     @Override
@@ -95,8 +89,8 @@ final class LocalRegistration implements Registration {
 
     private void heartbeat() {
         try {
-            if (registered && !putIfKnown("check/pass/" + checkId)) {
-                register("passing");
+            if (registered && !agent.report(checkId, "passing", "")) {
+                register(agentAddress(), "passing");
                 command.report("the agent had lost " + service.id() + "; registered it again");
             } else if (registered && !problem.isEmpty()) {
                 command.report("the agent renews " + service.id() + " again");
@@ -130,26 +124,20 @@ final class LocalRegistration implements Registration {
         }
         registered = false;
         try {
-            return putIfKnown("service/deregister/" + service.id());
+            return agent.deregister();
         } catch (CommandException e) {
             command.report("cannot deregister " + service.id() + ", so it expires: " + e.line());
             return false;
         }
     }
 
-    private boolean putIfKnown(String path) {
-        try {
-            put(path, "");
-            return true;
-        } catch (CommandException e) {
-            if (e.httpStatus() != NOT_FOUND) {
-                throw e;
-            }
-            return false;
-        }
+    @Override
+    public boolean isNotFound(RuntimeException failure) {
+        return failure instanceof CommandException refused && refused.httpStatus() == NOT_FOUND;
     }
 
-    private void put(String path, String body) {
-        command.request(http -> http.send("PUT", "/v1/agent/" + path, body, null, TIMEOUT));
+    @Override
+    public void send(String action, String method, String path, Map<String, Object> body) {
+        command.request(http -> http.send(method, path, body.isEmpty() ? "" : Json.encode(body), null, TIMEOUT));
     }
 }

@@ -4,6 +4,7 @@ import dev.rollcall.agent.cli.help.Suggestions;
 import dev.rollcall.agent.cli.run.OwnAgent;
 import dev.rollcall.agent.cli.run.Registration;
 import dev.rollcall.agent.cli.run.Supervisor;
+import dev.rollcall.registry.model.InvalidServiceException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -109,8 +110,8 @@ final class RunCommand extends LastingCommand {
             throw usage("run needs exactly one agent, that of this host: set --endpoints");
         }
         try {
-            service.definition("localhost");
-        } catch (IllegalArgumentException e) {
+            service.validate();
+        } catch (InvalidServiceException | IllegalArgumentException e) {
             throw usage(String.valueOf(e.getMessage()));
         }
         return new LocalRegistration(this, service);

@@ -1,28 +1,27 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.net.Authority;
+import dev.rollcall.net.registration.AgentRegistration;
 import dev.rollcall.net.text.HostNames;
-import io.vertx.core.json.JsonArray;
+import dev.rollcall.registry.model.CheckAction;
+import dev.rollcall.registry.model.ServiceDefinition;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.stream.Stream;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The service of {@code rollcall run}, with the names of an agent's flags, and its form in Consul's API. */
+/** The service of {@code rollcall run}, with the names of an agent's flags, and its form in the services file. */
 final class ServiceOptions {
-    private static final int MAX_PORT = 65_535;
-    private static final int MAX_WEIGHT = 65_535;
-    private static final int MAX_COUNT = 100;
-    /** Rollcall's weight for each unit of Consul's. */
-    private static final int WEIGHT_UNIT = 100;
-
-    private static final Duration MIN_TTL = Duration.ofSeconds(2);
 
     @Option(names = "--service", required = true, paramLabel = "NAME", description = "name of the service")
     private String name = "";
@@ -46,7 +45,7 @@ final class ServiceOptions {
     private String zone = "";
 
     @Option(names = "--service-weight", paramLabel = "N", description = "relative weight (default: 100)")
-    private int weight = WEIGHT_UNIT;
+    private int weight = ServiceDefinition.DEFAULT_WEIGHT;
 
     @Option(
             names = "--check",
@@ -101,9 +100,11 @@ final class ServiceOptions {
 
     /** Returns an ID that is unique on this host. */
     String id() {
-        return id != null
-                ? id
-                : name + (address == null ? "" : "-" + address.replaceAll("[^A-Za-z0-9]", "-")) + "-" + port;
+        return id != null ? id : AgentRegistration.defaultId(name, address == null ? "" : address, port);
+    }
+
+    String name() {
+        return name;
     }
 
     Duration ttl() {
@@ -114,86 +115,75 @@ final class ServiceOptions {
         return drainDelay;
     }
 
-    /**
-     * Returns the body of Consul's registration. The agent validates the rest.
-     *
-     * @param agentAddress target of the default check if the service has no address
-     * @throws IllegalArgumentException if an option is invalid
-     */
-    JsonObject definition(String agentAddress) {
-        require(HostNames.isLabel(name), HostNames.noLabel("--service", name));
-        require(id == null || HostNames.isLabel(id), HostNames.noLabel("--service-id", id()));
-        requireRange("--service-port", port, MAX_PORT);
-        requireRange("--service-weight", weight, MAX_WEIGHT);
-        requireRange("--check-rise", rise, MAX_COUNT);
-        requireRange("--check-fall", fall, MAX_COUNT);
-        require(ttl.compareTo(MIN_TTL) >= 0, "--ttl must be at least 2s");
-        require(!tags.contains(""), "--service-tag must not be empty");
+    /** Throws an {@link InvalidServiceException} or {@link IllegalArgumentException} if an option is invalid. */
+    void validate() {
+        ServiceDefinition.Builder service = ServiceDefinition.registeredAs(name).registeredId(id());
+        tags.forEach(service::tag);
+        service.address(address).port(port).weight(weight).build();
+        require(ttl.toSeconds() >= ServiceDefinition.MIN_TTL_SECONDS, "--ttl must be at least 2s");
+        require(rise == null || (rise >= 1 && rise <= 100), "--check-rise must be 1 to 100");
+        require(fall == null || (fall >= 1 && fall <= 100), "--check-fall must be 1 to 100");
         require(!Duration.ZERO.equals(timeout), "--check-timeout must not be 0");
-        String host = address == null ? agentAddress : HostNames.require("--service-address", address);
-        List<JsonObject> all = (checks.isEmpty() ? Stream.of("tcp://" + new Authority(host, port)) : checks.stream())
-                .map(this::check)
-                .toList();
+        Set<String> keys = new HashSet<>();
+        checks("localhost").forEach(check -> keys.addAll(check.keySet()));
+        require(headers.isEmpty() || keys.contains("http"), "--check-header is for http:// and https:// checks");
         require(
-                headers.isEmpty() || all.stream().anyMatch(check -> check.containsKey("HTTP")),
-                "--check-header is for http:// and https:// checks");
-        require(
-                verify || checks.stream().anyMatch(check -> check.matches("(?is)(https|tls|grpcs)://.*")),
+                verify || keys.contains("tls-verify"),
                 "--check-tls-verify is for https://, tls:// and grpcs:// checks");
-        JsonObject service = new JsonObject()
-                .put("Name", name)
-                .put("ID", id())
-                .put("Address", address == null ? "" : host)
-                .put("Port", port)
-                .put("Tags", new JsonArray(tags))
-                .put("Meta", new JsonObject(new LinkedHashMap<>(meta)))
-                .put("Locality", JsonObject.of("Zone", zone))
-                .put("Checks", new JsonArray(new ArrayList<>(all)));
-        // Agents of earlier releases refuse the second form.
-        return weight % WEIGHT_UNIT == 0
-                ? service.put(
-                        "Weights", JsonObject.of("Passing", weight / WEIGHT_UNIT, "Warning", weight / WEIGHT_UNIT))
-                : service.put("RollcallWeight", weight);
     }
 
-    private JsonObject check(String text) {
-        String[] parts = text.split(text.startsWith("exec:") || text.startsWith("ttl:") ? ":" : "://", 2);
-        String kind = parts.length == 2 ? parts[0].toLowerCase(Locale.ROOT) : "";
-        JsonObject check = switch (kind) {
-            case "http", "https" -> JsonObject.of("HTTP", text, "Header", headers(), "DisableRedirects", true);
-            case "tcp", "tls" -> JsonObject.of("TCP", parts[1], "TCPUseTLS", kind.equals("tls"));
-            case "grpc", "grpcs" -> JsonObject.of("GRPC", parts[1], "GRPCUseTLS", kind.equals("grpcs"));
-            case "exec" -> JsonObject.of("Args", JsonArray.of("sh", "-c", parts[1]));
-            case "ttl" -> JsonObject.of("TTL", parts[1]);
-            // The message must not contain the text, which can have a secret.
-            default ->
-                throw new IllegalArgumentException(
-                        "--check must begin with http://, https://, tcp://, tls://, grpc://, grpcs://, exec: or ttl:");
-        };
-        return check.put("Name", kind)
-                .put("Interval", interval == null ? "2s" : interval.toMillis() + "ms")
-                .put("Timeout", timeout != null ? timeout.toMillis() + "ms" : kind.equals("exec") ? "10s" : "1s")
-                .put("SuccessBeforePassing", rise == null ? 2 : rise)
-                .put("FailuresBeforeCritical", fall == null ? 3 : fall)
-                .put("TLSSkipVerify", !verify);
+    /** Returns the entry without ID and checks. */
+    Map<String, Object> entry() {
+        Map<String, Object> entry = new HashMap<>(Map.of("name", name, "port", port, "zone", zone, "weight", weight));
+        entry.put("address", address == null ? "" : address);
+        entry.put("tags", tags.stream().distinct().toList());
+        entry.put("meta", meta);
+        return entry;
     }
 
-    private JsonObject headers() {
-        JsonObject byName = new JsonObject();
+    /** @param agentAddress target of the default check if the service has no address */
+    List<Map<String, Object>> checks(String agentAddress) {
+        String host = address == null ? agentAddress : HostNames.require("--service-address", address);
+        return checks.isEmpty()
+                ? List.of(check("tcp://" + new Authority(host, port)))
+                : checks.stream().map(this::check).toList();
+    }
+
+    /** Sets only the given options, so that the defaults are those of the agent's flags. */
+    private Map<String, Object> check(String text) {
+        String[] parts = text.split(":", 2);
+        // The message must not contain the text, which can have a secret.
+        require(text.matches("(?s)(exec:|ttl:|\\w+://).*"), "--check must be a URL, or begin with exec: or ttl:");
+        if (parts[0].equals("ttl")) {
+            return Map.of("name", "ttl", "ttl", parts[1]);
+        }
+        JsonObject check = new JsonObject()
+                .put("name", parts[0].toLowerCase(Locale.ROOT))
+                .put("interval", interval == null ? null : interval.toMillis() + "ms")
+                .put("timeout", timeout == null ? null : timeout.toMillis() + "ms")
+                .put("rise", rise)
+                .put("fall", fall);
+        if (parts[0].equals("exec")) {
+            check.put("command", List.of("sh", "-c", parts[1]));
+        } else {
+            CheckAction action = CheckAction.parse(text);
+            boolean http = action instanceof CheckAction.Http;
+            check.put(action.type().text(), http ? text : action.target())
+                    .put("headers", http ? headers() : null)
+                    .put("tls-verify", action.tls() == null ? null : verify);
+        }
+        check.getMap().values().removeIf(Objects::isNull);
+        return check.getMap();
+    }
+
+    private Map<String, List<String>> headers() {
+        Map<String, List<String>> byName = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         for (String header : headers) {
-            int colon = header.indexOf(':');
-            require(colon > 0, "--check-header is not of the form 'Name: value'");
-            String key = header.substring(0, colon).strip();
-            byName.put(
-                    key,
-                    byName.getJsonArray(key, new JsonArray())
-                            .add(header.substring(colon + 1).strip()));
+            require(header.indexOf(':') > 0, "--check-header is not of the form 'Name: value'");
+            String[] parts = header.split(":", 2);
+            byName.computeIfAbsent(parts[0].strip(), key -> new ArrayList<>()).add(parts[1].strip());
         }
         return byName;
-    }
-
-    private static void requireRange(String option, @Nullable Integer value, int max) {
-        require(value == null || (value >= 1 && value <= max), option + " must be 1 to " + max);
     }
 
     private static void require(boolean condition, String message) {

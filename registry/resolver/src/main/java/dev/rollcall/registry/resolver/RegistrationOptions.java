@@ -1,22 +1,22 @@
 package dev.rollcall.registry.resolver;
 
+import dev.rollcall.net.registration.AgentRegistration;
 import dev.rollcall.net.text.HostNames;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
+import dev.rollcall.net.text.Labels;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** The instance that {@link RollcallClient#register} registers. Immutable: each {@code with} method returns a copy. */
 public final class RegistrationOptions {
     private static final int MAX_PORT = 65_535;
     private static final int MAX_WEIGHT = 65_535;
-    /** Rollcall's weight for each unit of Consul's. */
-    private static final int WEIGHT_UNIT = 100;
 
     private static final Duration MIN_TTL = Duration.ofSeconds(2);
     private static final Duration MAX_TIME = Duration.ofHours(1);
@@ -24,12 +24,8 @@ public final class RegistrationOptions {
     private final String service;
     private final int port;
 
-    // Modified only while a copy is created.
-    private String address = "";
-    private String zone = "";
-    private int weight = WEIGHT_UNIT;
-    private List<String> tags = List.of();
-    private Map<String, String> meta = Map.of();
+    // Modified only while a copy is created. The entry has the format of the services file.
+    private final Map<String, Object> entry = new HashMap<>();
     private Supplier<HealthReport> health = HealthReport::passing;
     private Duration ttl = Duration.ofSeconds(10);
     private Duration drainDelay = Duration.ofSeconds(3);
@@ -42,23 +38,19 @@ public final class RegistrationOptions {
     /**
      * Returns the options of a passing instance at the address of its agent.
      *
-     * @param service a lower-case DNS label of at most 63 characters
+     * @param service a name such as {@code orders} or {@code Order_Service.v2}
      * @param port the port on which the service already accepts connections
      * @throws IllegalArgumentException if the name or the port is invalid
      */
     public static RegistrationOptions of(String service, int port) {
-        require(HostNames.isLabel(service), HostNames.noLabel("service name", service));
+        Labels.requireName("service name", service);
         require(port >= 1 && port <= MAX_PORT, "port must be 1 to " + MAX_PORT + ": " + port);
         return new RegistrationOptions(service, port);
     }
 
     private RegistrationOptions with(Consumer<RegistrationOptions> change) {
         RegistrationOptions copy = new RegistrationOptions(service, port);
-        copy.address = address;
-        copy.zone = zone;
-        copy.weight = weight;
-        copy.tags = tags;
-        copy.meta = meta;
+        copy.entry.putAll(entry);
         copy.health = health;
         copy.ttl = ttl;
         copy.drainDelay = drainDelay;
@@ -68,29 +60,29 @@ public final class RegistrationOptions {
 
     /** Sets the host name or IP address that clients connect to; by default that of the agent's host. */
     public RegistrationOptions withAddress(String host) {
-        return with(copy -> copy.address = HostNames.require("address", host));
+        return with(copy -> copy.entry.put("address", HostNames.require("address", host)));
     }
 
     /** Sets the zone; by default that of {@link RollcallOptions#withZone}. */
     public RegistrationOptions withZone(String name) {
-        return with(copy -> copy.zone = Objects.requireNonNull(name, "zone"));
+        return with(copy -> copy.entry.put("zone", Objects.requireNonNull(name, "zone")));
     }
 
     /** Sets the relative share of the traffic, 1 to 65535; 100 by default. */
     public RegistrationOptions withWeight(int share) {
         require(share >= 1 && share <= MAX_WEIGHT, "weight must be 1 to " + MAX_WEIGHT + ": " + share);
-        return with(copy -> copy.weight = share);
+        return with(copy -> copy.entry.put("weight", share));
     }
 
     /** Sets all tags. */
     public RegistrationOptions withTags(String... all) {
         require(!List.of(all).contains(""), "a tag must not be empty");
-        return with(copy -> copy.tags = List.of(all));
+        return with(copy -> copy.entry.put("tags", Stream.of(all).distinct().toList()));
     }
 
     /** Sets all metadata. */
     public RegistrationOptions withMeta(Map<String, String> all) {
-        return with(copy -> copy.meta = Map.copyOf(all));
+        return with(copy -> copy.entry.put("meta", new TreeMap<>(Map.copyOf(all))));
     }
 
     /**
@@ -118,7 +110,11 @@ public final class RegistrationOptions {
 
     /** Returns an ID that is unique at the agent, and the same after a restart. */
     String id() {
-        return service + (address.isEmpty() ? "" : "-" + address.replaceAll("[^A-Za-z0-9]", "-")) + "-" + port;
+        return AgentRegistration.defaultId(service, (String) entry.getOrDefault("address", ""), port);
+    }
+
+    String service() {
+        return service;
     }
 
     Supplier<HealthReport> health() {
@@ -133,21 +129,12 @@ public final class RegistrationOptions {
         return drainDelay;
     }
 
-    /** Returns the service in the format of Consul's API, without checks. The agent validates zone, tags and metadata. */
-    JsonObject definition(String defaultZone) {
-        JsonObject definition = new JsonObject()
-                .put("Name", service)
-                .put("ID", id())
-                .put("Address", address)
-                .put("Port", port)
-                .put("Tags", new JsonArray(tags))
-                .put("Meta", new JsonObject(new TreeMap<>(meta)))
-                .put("Locality", JsonObject.of("Zone", zone.isEmpty() ? defaultZone : zone));
-        // Agents of earlier releases refuse the second form.
-        return weight % WEIGHT_UNIT == 0
-                ? definition.put(
-                        "Weights", JsonObject.of("Passing", weight / WEIGHT_UNIT, "Warning", weight / WEIGHT_UNIT))
-                : definition.put("RollcallWeight", weight);
+    /** Returns the entry without ID and checks. The agent validates zone, tags and metadata. */
+    Map<String, Object> entry(String defaultZone) {
+        Map<String, Object> complete = new HashMap<>(entry);
+        complete.putAll(Map.of("name", service, "port", port));
+        complete.merge("zone", defaultZone, (given, fallback) -> given.equals("") ? fallback : given);
+        return complete;
     }
 
     private static void require(boolean condition, String message) {

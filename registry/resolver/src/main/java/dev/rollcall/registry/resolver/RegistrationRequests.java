@@ -1,6 +1,7 @@
 package dev.rollcall.registry.resolver;
 
 import dev.rollcall.net.Authority;
+import dev.rollcall.net.registration.AgentRegistration;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -11,7 +12,10 @@ import io.vertx.core.http.HttpClientConnection;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.RequestOptions;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.Json;
 import java.security.GeneralSecurityException;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -22,11 +26,11 @@ import org.jspecify.annotations.Nullable;
  * Sends the requests of registrations to the first agent of the options, over one connection. There is no failover: an instance
  * belongs to the agent of its host, whose address it gets. Thread-safe.
  */
-final class RegistrationRequests {
+final class RegistrationRequests implements AgentRegistration.Transport {
     /** An agent waits for the store for up to 4 s before it responds. */
     private static final long TIMEOUT_MS = 5_000;
 
-    private static final int MAX_ERROR_BYTES = 1_024;
+    private static final int MAX_ERROR_BYTES = 8_192;
     private static final int NOT_FOUND = 404;
 
     private final Context context;
@@ -47,14 +51,17 @@ final class RegistrationRequests {
     }
 
     /**
-     * Sends a request below {@code /v1/agent/} and waits for the response, also if the thread is interrupted.
+     * Sends a request and waits for the response, also if the thread is interrupted.
      *
-     * @param action what the request does, for error messages
      * @throws RegistrationException if it fails
      */
-    void put(String action, String path, String body) {
+    @Override
+    public void send(String action, String method, String path, Map<String, Object> body) {
         CompletableFuture<Response> result = new CompletableFuture<>();
-        context.runOnContext(v -> send(path, body).onComplete(result::complete, result::completeExceptionally));
+        RequestOptions head =
+                new RequestOptions().setMethod(HttpMethod.valueOf(method)).setURI(path);
+        String json = body.isEmpty() ? "" : Json.encode(body);
+        context.runOnContext(v -> exchange(head, json).onComplete(result::complete, result::completeExceptionally));
         String prefix = "cannot " + action + " at agent " + agent + ": ";
         Response response;
         try {
@@ -77,17 +84,9 @@ final class RegistrationRequests {
         }
     }
 
-    /** Like {@link #put}, but returns false if the agent does not know the service or the check. */
-    boolean putIfKnown(String action, String path, String body) {
-        try {
-            put(action, path, body);
-            return true;
-        } catch (RegistrationException e) {
-            if (e.httpStatus() != NOT_FOUND) {
-                throw e;
-            }
-            return false;
-        }
+    @Override
+    public boolean isNotFound(RuntimeException failure) {
+        return failure instanceof RegistrationException refused && refused.httpStatus() == NOT_FOUND;
     }
 
     private static boolean isRefusal(Response response) {
@@ -104,11 +103,10 @@ final class RegistrationRequests {
                         || isCertificateProblem(failure.getCause()));
     }
 
-    private Future<Response> send(String path, String body) {
+    private Future<Response> exchange(RequestOptions head, String body) {
         Future<HttpClientConnection> used = connection == null ? connect() : connection;
         connection = used;
-        RequestOptions put = new RequestOptions().setMethod(HttpMethod.PUT).setURI("/v1/agent/" + path);
-        return used.compose(opened -> opened.request(options.authorize(put)))
+        return used.compose(opened -> opened.request(options.authorize(head)))
                 .compose(request -> request.send(body).compose(RegistrationRequests::read))
                 .timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS)
                 .onFailure(failure -> discard(used));
@@ -132,8 +130,15 @@ final class RegistrationRequests {
         response.handler(
                         chunk -> text.appendBuffer(chunk, 0, Math.min(chunk.length(), MAX_ERROR_BYTES - text.length())))
                 .exceptionHandler(done::tryFail)
-                .endHandler(v -> done.tryComplete(
-                        new Response(response.statusCode(), text.toString().strip())));
+                .endHandler(v -> done.tryComplete(new Response(response.statusCode(), detail(text))));
         return done.future();
+    }
+
+    private static String detail(Buffer body) {
+        try {
+            return body.toJsonObject().getString("detail", "");
+        } catch (DecodeException | ClassCastException noProblem) {
+            return body.toString().strip();
+        }
     }
 }

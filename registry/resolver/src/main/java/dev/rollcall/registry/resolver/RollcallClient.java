@@ -6,6 +6,7 @@ import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -114,7 +115,7 @@ public final class RollcallClient implements AutoCloseable {
      * @throws IllegalStateException if this client is closed, or has an instance with the same service, address and port
      */
     public ServiceRegistration register(RegistrationOptions instance) {
-        String id = instance.id();
+        String id = instance.id().toLowerCase(Locale.ROOT); // agents ignore the case
         ServiceRegistration registration =
                 new ServiceRegistration(agent, instance, options.zone(), ended -> forget(id, ended));
         synchronized (this) {

@@ -1,9 +1,10 @@
 package dev.rollcall.registry.resolver;
 
 import dev.rollcall.net.Backoff;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
+import dev.rollcall.net.registration.AgentRegistration;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
@@ -21,23 +22,17 @@ import org.slf4j.LoggerFactory;
  */
 public final class ServiceRegistration implements AutoCloseable {
     /*
-     * The instance has two TTL checks of Consul's API. The heartbeat passes while this process lives, and its expiry deregisters
+     * The instance has two TTL checks. The heartbeat passes while this process lives, and its expiry deregisters
      * the instance. The other one has the reported health. With a single check, the agent would also deregister a live instance
      * that reports critical, and drop its overrides.
-     *
-     * The drain is a deregistration, for which the agent writes the status draining first. Maintenance mode would stop the timer
-     * of the heartbeat, so a kill during the drain delay would leave the instance for ever.
      */
 
     private static final Logger LOG = LoggerFactory.getLogger(ServiceRegistration.class);
 
-    /** Agents know this name, and deregister one TTL after the expiry. Those of earlier releases do so after a minute. */
-    private static final String HEARTBEAT_NAME = "rollcall library";
-
     private static final int HEARTBEATS_PER_TTL = 4;
     private static final long FIRST_BACKOFF_MS = 100;
 
-    private final RegistrationRequests agent;
+    private final AgentRegistration agent;
     private final RegistrationOptions options;
     private final String defaultZone;
     private final Consumer<ServiceRegistration> onClosed;
@@ -63,7 +58,7 @@ public final class ServiceRegistration implements AutoCloseable {
             RegistrationOptions options,
             String defaultZone,
             Consumer<ServiceRegistration> onClosed) {
-        this.agent = agent;
+        this.agent = new AgentRegistration(agent, options.service(), options.id());
         this.options = options;
         this.defaultZone = defaultZone;
         this.onClosed = onClosed;
@@ -146,7 +141,7 @@ public final class ServiceRegistration implements AutoCloseable {
                     registered = false;
                 }
                 if (!registered) {
-                    agent.put("register " + id, "service/register?replace-existing-checks=true", definition(health));
+                    agent.register(options.entry(defaultZone), checks(health));
                     accepted();
                     // A registration has no text, and keeps the status of checks that an earlier process has left.
                     registered = renew(health);
@@ -166,32 +161,21 @@ public final class ServiceRegistration implements AutoCloseable {
         }
     }
 
-    private String definition(HealthReport health) {
-        JsonObject heartbeat =
-                check("heartbeat", HEARTBEAT_NAME, HealthReport.passing()).put("DeregisterCriticalServiceAfter", "1m");
-        return options.definition(defaultZone)
-                .put("Checks", JsonArray.of(heartbeat, check("health", "reported health", health)))
-                .encode();
-    }
-
-    private JsonObject check(String kind, String name, HealthReport initial) {
-        String ttl = options.ttl().toMillis() + "ms";
-        return JsonObject.of("CheckID", kind + ":" + id, "Name", name, "Status", status(initial), "TTL", ttl);
+    private List<Map<String, Object>> checks(HealthReport health) {
+        return List.of(
+                AgentRegistration.ttlCheck("heartbeat:" + id, "rollcall library", options.ttl(), "passing", true),
+                AgentRegistration.ttlCheck("health:" + id, "reported health", options.ttl(), status(health), false));
     }
 
     /** Returns false if the agent does not know the instance. */
     private boolean renew(HealthReport health) {
         // In this order, an instance that has expired gets no traffic with an outdated health.
-        if (!renew("health", health) || !renew("heartbeat", HealthReport.passing())) {
+        if (!agent.report("health:" + id, status(health), health.text())
+                || !agent.report("heartbeat:" + id, "passing", "")) {
             return false;
         }
         accepted();
         return true;
-    }
-
-    private boolean renew(String kind, HealthReport health) {
-        JsonObject body = JsonObject.of("Status", status(health), "Output", health.text());
-        return agent.putIfKnown("renew " + id, "check/update/" + kind + ":" + id, body.encode());
     }
 
     private void accepted() {
@@ -230,7 +214,7 @@ public final class ServiceRegistration implements AutoCloseable {
         Backoff backoff = new Backoff(FIRST_BACKOFF_MS, intervalMs, new Random());
         while (true) {
             try {
-                return agent.putIfKnown("deregister " + id, "service/deregister/" + id, "") || expiryNanos != null;
+                return agent.deregister() || expiryNanos != null;
             } catch (RegistrationException e) {
                 if (expiryNanos == null) {
                     return false;

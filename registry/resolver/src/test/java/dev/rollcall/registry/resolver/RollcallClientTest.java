@@ -159,7 +159,7 @@ class RollcallClientTest {
         Class<IllegalArgumentException> invalid = IllegalArgumentException.class;
         RegistrationOptions web = RegistrationOptions.of("web", 80);
         assertRefused(invalid, "is empty", () -> client.subscribe("", new Lists()));
-        assertRefused(invalid, "not a DNS label", () -> RegistrationOptions.of("My_App", 80));
+        assertRefused(invalid, "is not valid", () -> RegistrationOptions.of("My App", 80));
         assertRefused(invalid, "port must be", () -> RegistrationOptions.of("web", 0));
         assertRefused(invalid, "without a port", () -> web.withAddress("host:80"));
         assertRefused(invalid, "weight must be", () -> web.withWeight(0));
