@@ -5,18 +5,16 @@ import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.cli.migrate.AuthChanges;
+import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.store.TokenFormats;
 import dev.rollcall.net.text.Labels;
 import dev.rollcall.storage.api.AuthEnableRequest;
-import dev.rollcall.storage.api.AuthRoleAddRequest;
 import dev.rollcall.storage.api.AuthRoleGetRequest;
 import dev.rollcall.storage.api.AuthRoleGetResponse;
-import dev.rollcall.storage.api.AuthRoleGrantPermissionRequest;
 import dev.rollcall.storage.api.AuthRoleRevokePermissionRequest;
-import dev.rollcall.storage.api.AuthUserAddRequest;
 import dev.rollcall.storage.api.AuthUserGetRequest;
 import dev.rollcall.storage.api.AuthUserGetResponse;
-import dev.rollcall.storage.api.AuthUserGrantRoleRequest;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.Permission;
 import io.vertx.core.json.JsonObject;
@@ -41,13 +39,13 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example: rollcall auth init && rollcall auth grant-service payments"})
 final class AuthCommand {
 
-    /** Creates users and roles. What exists stays, so that a command can be repeated after a failure. */
-    private abstract static class Change extends RootCommand {
+    /** Creates users and roles, and reports the files of their passwords. */
+    private abstract static class Change extends RootCommand implements AuthChanges {
         private final List<String> lines = new ArrayList<>();
         private final JsonObject passwordFiles = new JsonObject();
 
-        /** Sends a request, and returns false for this error. */
-        final boolean apply(EtcdError harmless, EtcdMethod method, Message request) {
+        @Override
+        public final boolean change(EtcdError harmless, EtcdMethod method, Message request) {
             return send(harmless, method, request, Empty.parser()) != null;
         }
 
@@ -61,51 +59,21 @@ final class AuthCommand {
             }
         }
 
+        final @Nullable AuthUserGetResponse findUser(String name) {
+            var get = AuthUserGetRequest.newBuilder().setName(name);
+            return send(EtcdError.USER_NOT_FOUND, EtcdMethod.USER_GET, get.build(), AuthUserGetResponse.parser());
+        }
+
         final void user(String name, String role) {
             Path file = passwordFile(name);
-            if (apply(
-                    EtcdError.USER_NOT_FOUND,
-                    EtcdMethod.USER_GET,
-                    AuthUserGetRequest.newBuilder().setName(name).build())) {
+            if (findUser(name) != null) {
                 lines.add("user " + name + " exists: its password is unchanged; 'etcdctl user passwd' sets another");
             } else {
-                apply(
-                        EtcdError.USER_EXISTS,
-                        EtcdMethod.USER_ADD,
-                        AuthUserAddRequest.newBuilder()
-                                .setName(name)
-                                .setPassword(PasswordFile.readOrCreate(file))
-                                .build());
+                addUser(name, PasswordFile.readOrCreate(file));
                 lines.add("user " + name + " is created: its password is in " + file);
                 passwordFiles.put(name, file.toString());
             }
             grant(name, role);
-        }
-
-        final void grant(String name, String role) {
-            apply(
-                    EtcdError.ROLE_EXISTS,
-                    EtcdMethod.USER_GRANT_ROLE,
-                    AuthUserGrantRoleRequest.newBuilder()
-                            .setUser(name)
-                            .setRole(role)
-                            .build());
-        }
-
-        final void role(String name, List<Permission> permissions) {
-            apply(
-                    EtcdError.ROLE_EXISTS,
-                    EtcdMethod.ROLE_ADD,
-                    AuthRoleAddRequest.newBuilder().setName(name).build());
-            for (Permission permission : permissions) {
-                apply(
-                        EtcdError.ROLE_EXISTS,
-                        EtcdMethod.ROLE_GRANT_PERMISSION,
-                        AuthRoleGrantPermissionRequest.newBuilder()
-                                .setName(name)
-                                .setPerm(permission)
-                                .build());
-            }
         }
 
         final Integer report(JsonObject result, String last) {
@@ -115,10 +83,8 @@ final class AuthCommand {
         }
 
         static Permission prefix(Permission.Type type, String prefix) {
-            int last = prefix.length() - 1;
-            return key(type, prefix).toBuilder()
-                    .setRangeEnd(ByteString.copyFromUtf8(prefix.substring(0, last) + (char) (prefix.charAt(last) + 1)))
-                    .build();
+            ByteString end = KeyRange.prefix(ByteString.copyFromUtf8(prefix)).end();
+            return key(type, prefix).toBuilder().setRangeEnd(end).build();
         }
 
         static Permission key(Permission.Type type, String key) {
@@ -140,15 +106,15 @@ final class AuthCommand {
         @Override
         public Integer call() {
             String voter = TokenFormats.VOTER_USER;
-            role(ROOT, List.of());
+            addRole(ROOT, List.of());
             user(ROOT, ROOT);
-            role(
+            addRole(
                     voter,
                     List.of(
                             prefix(Permission.Type.READWRITE, "rollcall/"),
                             prefix(Permission.Type.READWRITE, "rollcall-voters/")));
             user(voter, voter);
-            apply(EtcdError.ROLE_EXISTS, EtcdMethod.AUTH_ENABLE, AuthEnableRequest.getDefaultInstance());
+            change(EtcdError.ROLE_EXISTS, EtcdMethod.AUTH_ENABLE, AuthEnableRequest.getDefaultInstance());
             return report(
                     JsonObject.of("enabled", true),
                     "authentication is enabled; next: rollcall auth grant-service SERVICE");
@@ -201,7 +167,7 @@ final class AuthCommand {
                 permissions.add(key(Permission.Type.READWRITE, "rollcall/instances/" + label));
             }
             String role = "service-" + label;
-            role(role, permissions);
+            addRole(role, permissions);
             separateAgentRecords(role);
             user(user, role);
             grantAgentRecords(user);
@@ -214,7 +180,7 @@ final class AuthCommand {
         /** Several users can share the role of a service, so each has a second one for the records of its agents. */
         private void grantAgentRecords(String user) {
             String keys = "rollcall/agents/" + URLEncoder.encode(user, StandardCharsets.UTF_8) + "/";
-            role("agents-" + user, List.of(prefix(Permission.Type.READWRITE, keys)));
+            addRole("agents-" + user, List.of(prefix(Permission.Type.READWRITE, keys)));
             grant(user, "agents-" + user);
         }
 
@@ -231,15 +197,11 @@ final class AuthCommand {
                     continue;
                 }
                 String user = URLDecoder.decode(records.group(1), StandardCharsets.UTF_8);
-                AuthUserGetResponse found = send(
-                        EtcdError.USER_NOT_FOUND,
-                        EtcdMethod.USER_GET,
-                        AuthUserGetRequest.newBuilder().setName(user).build(),
-                        AuthUserGetResponse.parser());
+                AuthUserGetResponse found = findUser(user);
                 if (found != null && found.getRolesList().contains(role)) {
                     grantAgentRecords(user);
                 }
-                apply(
+                change(
                         EtcdError.ROLE_NOT_FOUND,
                         EtcdMethod.ROLE_REVOKE_PERMISSION,
                         AuthRoleRevokePermissionRequest.newBuilder()

@@ -7,7 +7,6 @@ import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.cli.doctor.Diagnosis;
 import dev.rollcall.agent.client.ClientOptions;
@@ -27,6 +26,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
+import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
@@ -127,8 +127,7 @@ final class BlockingEtcdClient implements AutoCloseable {
                     .toCompletableFuture()
                     .get(TIMEOUT_MS + CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
-            Throwable cause = e.getCause() == null ? e : e.getCause();
-            throw new CommandException(String.valueOf(cause.getMessage()));
+            throw new CommandException(String.valueOf(response.cause().getMessage()));
         } catch (TimeoutException e) {
             throw new CommandException("no response within " + TIMEOUT_MS / 1_000 + " s");
         } catch (InterruptedException e) {
@@ -137,34 +136,55 @@ final class BlockingEtcdClient implements AutoCloseable {
         }
     }
 
-    /** Opens a stream and sends its first message. The sink is called on one event loop. */
-    void open(EtcdMethod method, Message first, StreamSink sink) {
-        loop.runOnContext(ignored -> {
-            StreamCall call = upstream.open(method, CallContext.INTERNAL.withCaller(caller), new ExplainingSink(sink));
-            call.message(first.toByteArray());
-        });
+    /** Receives the messages of a stream on an event loop. Blocking it applies back-pressure to the sender. */
+    interface Receiver<T> {
+        /** Returns whether it wants more. */
+        boolean accept(T message) throws IOException;
     }
 
-    /** Passes a stream on, and explains its error. */
-    private final class ExplainingSink implements StreamSink {
-        private final StreamSink sink;
-
-        ExplainingSink(StreamSink sink) {
-            this.sink = sink;
+    /**
+     * Sends a request, and passes on its responses until the server or the receiver ends the stream.
+     *
+     * @throws IOException that of the receiver
+     */
+    <T> void stream(EtcdMethod method, Message request, Parser<T> parser, Receiver<T> receiver)
+            throws IOException, InterruptedException {
+        Promise<@Nullable Void> done = Promise.promise();
+        StreamSink sink = new ParsingSink<>(parser, receiver, done);
+        loop.runOnContext(ignored -> upstream.open(method, CallContext.INTERNAL.withCaller(caller), sink)
+                .message(request.toByteArray()));
+        Future<?> end = done.future().recover(failure -> explain(failure, endpoints));
+        try {
+            end.toCompletionStage().toCompletableFuture().get();
+        } catch (ExecutionException e) {
+            if (end.cause() instanceof IOException failure) {
+                throw failure;
+            }
+            throw new CommandException(String.valueOf(end.cause().getMessage()));
         }
+    }
 
+    private record ParsingSink<T>(Parser<T> parser, Receiver<T> receiver, Promise<@Nullable Void> done)
+            implements StreamSink {
         @Override
         public void send(byte[] message) {
-            sink.send(message);
+            try {
+                if (!receiver.accept(parser.parseFrom(message))) {
+                    done.tryComplete();
+                }
+            } catch (InvalidProtocolBufferException e) {
+                done.tryFail("the response is not valid: " + e.getMessage());
+            } catch (IOException | CommandException e) {
+                done.tryFail(e);
+            }
         }
 
         @Override
         public void end(@Nullable EtcdException error) {
             if (error == null) {
-                sink.end(null);
+                done.tryComplete();
             } else {
-                explain(error, endpoints)
-                        .onFailure(cause -> sink.end(cause instanceof EtcdException explained ? explained : error));
+                done.tryFail(error);
             }
         }
     }

@@ -1,10 +1,8 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.agent.cli.template.OutputFile;
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
 /** A failed command: one line for the user and exit code 1. */
@@ -38,19 +36,7 @@ public final class CommandException extends RuntimeException {
         } catch (IOException e) {
             advice = "; delete " + written;
         }
-        return new CommandException("cannot write " + file + ": " + reason(cause) + advice);
-    }
-
-    /** The message of some exceptions is only the path. */
-    private static String reason(IOException cause) {
-        if (cause instanceof NoSuchFileException) {
-            return "its directory does not exist";
-        }
-        if (cause instanceof AccessDeniedException) {
-            return "permission denied";
-        }
-        String reason = cause instanceof FileSystemException failed ? failed.getReason() : cause.getMessage();
-        return reason == null ? cause.getClass().getSimpleName() : reason;
+        return new CommandException("cannot write " + file + ": " + OutputFile.reason(cause) + advice);
     }
 
     /** Status with which an agent has refused the request; 0 for any other failure. */

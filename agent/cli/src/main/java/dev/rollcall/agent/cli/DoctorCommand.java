@@ -56,7 +56,7 @@ final class DoctorCommand extends RemoteCommand {
     private boolean allowDrained;
 
     @Override
-    public Integer call() {
+    public Integer call() throws InterruptedException {
         if (!upgrading && (agent != null || allowDrained)) {
             throw usage("--agent and --allow-drained need --upgrading");
         }
@@ -77,18 +77,13 @@ final class DoctorCommand extends RemoteCommand {
                 : 1;
     }
 
-    private List<CheckOutcome> examine() {
+    private List<CheckOutcome> examine() throws InterruptedException {
         AgentApi api = agentHttp();
         List<CheckOutcome> checks = checks(api);
         if (checks.stream().noneMatch(CheckOutcome::mayBeTransient)) {
             return checks;
         }
-        try {
-            TimeUnit.MILLISECONDS.sleep(SECOND_LOOK_MS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new CommandException("interrupted");
-        }
+        TimeUnit.MILLISECONDS.sleep(SECOND_LOOK_MS);
         return checks(api);
     }
 
@@ -135,9 +130,9 @@ final class DoctorCommand extends RemoteCommand {
         JsonArray all = new JsonArray();
         for (CheckOutcome check : checks) {
             JsonArray findings = new JsonArray();
-            check.findings()
-                    .forEach(finding -> findings.add(
-                            new JsonObject().put("problem", finding.problem()).put("action", finding.action())));
+            for (CheckOutcome.Finding finding : check.findings()) {
+                findings.add(JsonObject.of("problem", finding.problem(), "action", finding.action()));
+            }
             String failed = decisive.test(check) ? "problem" : "warning";
             all.add(new JsonObject()
                     .put("check", check.name())

@@ -53,9 +53,8 @@ final class KvCommand {
         public Integer call() {
             warnIfNegative("--rev", revision);
             warnIfNegative("--limit", limit);
-            RangeRequest request = RangeRequest.newBuilder()
-                    .setKey(range.first())
-                    .setRangeEnd(range.end())
+            RangeRequest request = range.keys()
+                    .request()
                     .setRevision(revision)
                     .setLimit(limit)
                     .setKeysOnly(keysOnly)
@@ -140,8 +139,8 @@ final class KvCommand {
         @Override
         public Integer call() {
             DeleteRangeRequest request = DeleteRangeRequest.newBuilder()
-                    .setKey(range.first())
-                    .setRangeEnd(range.end())
+                    .setKey(range.keys().start())
+                    .setRangeEnd(range.keys().end())
                     .build();
             DeleteRangeResponse response = send(EtcdMethod.DELETE_RANGE, request, DeleteRangeResponse.parser());
             JsonObject result = revisionJson(response.getHeader()).put("deleted", response.getDeleted());

@@ -1,17 +1,12 @@
 package dev.rollcall.agent.cli;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.WatchCreateRequest;
 import dev.rollcall.storage.api.WatchRequest;
 import dev.rollcall.storage.api.WatchResponse;
-import io.vertx.core.Promise;
 import io.vertx.core.json.JsonObject;
-import java.util.concurrent.ExecutionException;
-import org.jspecify.annotations.Nullable;
+import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -31,61 +26,42 @@ final class KvWatchCommand extends RemoteCommand {
     private long count;
 
     private long shown;
-    private final Promise<@Nullable Void> done = Promise.promise();
 
     @Override
-    public Integer call() {
+    public Integer call() throws IOException, InterruptedException {
         requireNotNegative("--rev", revision);
         requireNotNegative("--count", count);
         WatchRequest request = WatchRequest.newBuilder()
                 .setCreateRequest(WatchCreateRequest.newBuilder()
-                        .setKey(range.first())
-                        .setRangeEnd(range.end())
+                        .setKey(range.keys().start())
+                        .setRangeEnd(range.keys().end())
                         .setStartRevision(revision))
                 .build();
         try (BlockingEtcdClient calls = etcdClient()) {
-            calls.open(EtcdMethod.WATCH, request, new Changes());
-            done.future().toCompletionStage().toCompletableFuture().get();
-        } catch (ExecutionException e) {
-            Throwable cause = e.getCause() == null ? e : e.getCause();
-            throw new CommandException(String.valueOf(cause.getMessage()));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new CommandException("interrupted");
+            calls.stream(EtcdMethod.WATCH, request, WatchResponse.parser(), this::showAll);
+        }
+        if (wantsMore()) {
+            throw new CommandException("the server ended the watch");
         }
         return 0;
     }
 
-    /** Prints changes as they arrive. Blocking the event loop applies back-pressure to the sender. */
-    private final class Changes implements StreamSink {
-        @Override
-        public void send(byte[] message) {
-            WatchResponse response;
-            try {
-                response = WatchResponse.parseFrom(message);
-            } catch (InvalidProtocolBufferException e) {
-                done.tryFail(e);
-                return;
-            }
-            for (Event event : response.getEventsList()) {
-                if (count == 0 || shown < count) {
-                    show(event);
-                    shown++;
-                }
-            }
-            if (out().checkError()) {
-                done.tryFail(new CommandException(CommandException.NO_OUTPUT));
-            } else if (response.getCanceled()) {
-                done.tryFail(new CommandException(reason(response)));
-            } else if (count > 0 && shown >= count) {
-                done.tryComplete();
+    /** Prints changes as they arrive. */
+    private boolean showAll(WatchResponse response) {
+        for (Event event : response.getEventsList()) {
+            if (wantsMore()) {
+                show(event);
+                shown++;
             }
         }
+        if (out().checkError() || response.getCanceled()) {
+            throw new CommandException(response.getCanceled() ? reason(response) : CommandException.NO_OUTPUT);
+        }
+        return wantsMore();
+    }
 
-        @Override
-        public void end(@Nullable EtcdException error) {
-            done.tryFail(error == null ? new CommandException("the server ended the watch") : error);
-        }
+    private boolean wantsMore() {
+        return count == 0 || shown < count;
     }
 
     private static String reason(WatchResponse response) {

@@ -34,7 +34,7 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Example: rollcall member add n4 --learner --peer-urls http://n4:2380"})
 final class MemberCommand {
-    private static final String MEMBER = "hexadecimal ID, or name of a member that has been started";
+    static final String MEMBER = "hexadecimal ID, or name of a member that has been started";
 
     /** Base class of commands that change one member. */
     abstract static class ChangeCommand extends RemoteCommand {
@@ -120,10 +120,8 @@ final class MemberCommand {
         /** A new member on another host could not connect to members that advertise a loopback address. */
         private void requireReachable(List<Member> members) {
             try {
-                for (String url : peerUrls) {
-                    if (isLoopback(url)) {
-                        return;
-                    }
+                if (peerUrls.stream().anyMatch(Add::isLoopback)) {
+                    return;
                 }
             } catch (IllegalArgumentException e) {
                 throw new CommandException("--peer-urls: " + e.getMessage());
@@ -231,10 +229,6 @@ final class MemberCommand {
             try (BlockingEtcdClient calls = etcdClient()) {
                 members = list(calls);
             }
-            if (json()) {
-                out().println(MemberCommand.json(members).encode());
-                return 0;
-            }
             Table table = new Table("ID", "NAME", "ROLE", "PEER URLS", "CLIENT URLS");
             for (Member member : members) {
                 table.row(
@@ -244,7 +238,7 @@ final class MemberCommand {
                         String.join(",", member.getPeerURLsList()),
                         String.join(",", member.getClientURLsList()));
             }
-            table.print(out());
+            out().println(json() ? MemberCommand.json(members).encode() : table.text());
             return 0;
         }
     }

@@ -15,10 +15,7 @@ import picocli.CommandLine.Parameters;
         description = "Transfers leadership to a member. The endpoints must include the current leader.",
         footer = {"", "Example: rollcall move-leader n2 --endpoints n1:2379,n2:2379,n3:2379"})
 final class MoveLeaderCommand extends RemoteCommand {
-    @Parameters(
-            index = "0",
-            paramLabel = "MEMBER",
-            description = "hexadecimal ID, or name of a member that has been started")
+    @Parameters(index = "0", paramLabel = "MEMBER", description = MemberCommand.MEMBER)
     private String member = "";
 
     @Override

@@ -11,6 +11,7 @@ import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import picocli.CommandLine.Command;
 
@@ -109,6 +110,6 @@ final class StatusCommand extends RemoteCommand {
         }
         int unit = Math.min(4, (63 - Long.numberOfLeadingZeros(bytes)) / 10);
         double amount = bytes / (double) (1L << (10 * unit));
-        return String.format(java.util.Locale.ROOT, "%.1f %ciB", amount, "KMGT".charAt(unit - 1));
+        return String.format(Locale.ROOT, "%.1f %ciB", amount, "KMGT".charAt(unit - 1));
     }
 }

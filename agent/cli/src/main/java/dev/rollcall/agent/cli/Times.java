@@ -49,11 +49,11 @@ final class Times {
     }
 
     /** Formats a time of a response. One in an unknown format is returned as it is. */
-    static String local(@Nullable String time) {
+    static String local(String time) {
         try {
-            return time == null ? "" : TIME.format(Instant.parse(time).atZone(ZoneId.systemDefault()));
+            return TIME.format(Instant.parse(time).atZone(ZoneId.systemDefault()));
         } catch (DateTimeException otherFormat) {
-            return time == null ? "" : time;
+            return time;
         }
     }
 }

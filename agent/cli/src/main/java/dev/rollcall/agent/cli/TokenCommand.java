@@ -10,7 +10,6 @@ import dev.rollcall.storage.api.TokenListRequest;
 import dev.rollcall.storage.api.TokenListResponse;
 import dev.rollcall.storage.api.TokenRevokeRequest;
 import dev.rollcall.storage.api.TokenRevokeResponse;
-import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.time.Instant;
@@ -31,17 +30,12 @@ import picocli.CommandLine.Parameters;
 final class TokenCommand {
 
     private static JsonObject encode(AccessToken token) {
-        return JsonObject.of(
-                "id",
-                token.getId(),
-                "user",
-                token.getUser(),
-                "description",
-                token.getDescription(),
-                "created",
-                time(token.getCreatedMs()),
-                "expires",
-                token.getExpiresMs() == 0 ? null : time(token.getExpiresMs()));
+        return new JsonObject()
+                .put("id", token.getId())
+                .put("user", token.getUser())
+                .put("description", token.getDescription())
+                .put("created", time(token.getCreatedMs()))
+                .put("expires", token.getExpiresMs() == 0 ? null : time(token.getExpiresMs()));
     }
 
     private static String time(long epochMs) {
@@ -104,15 +98,6 @@ final class TokenCommand {
                             TokenListRequest.newBuilder().setUser(user).build(),
                             TokenListResponse.parser())
                     .getTokensList();
-            if (json()) {
-                out().println(JsonObject.of(
-                                "tokens",
-                                new JsonArray(tokens.stream()
-                                        .map(TokenCommand::encode)
-                                        .toList()))
-                        .encode());
-                return 0;
-            }
             Table table = new Table("ID", "USER", "CREATED", "EXPIRES", "DESCRIPTION");
             for (AccessToken token : tokens) {
                 long expiresMs = token.getExpiresMs();
@@ -121,7 +106,8 @@ final class TokenCommand {
                         : expiresMs <= System.currentTimeMillis() ? "expired" : time(expiresMs);
                 table.row(token.getId(), token.getUser(), time(token.getCreatedMs()), expires, token.getDescription());
             }
-            table.print(out());
+            List<JsonObject> encoded = tokens.stream().map(TokenCommand::encode).toList();
+            printResult(JsonObject.of("tokens", encoded), table.text());
             return 0;
         }
     }

@@ -180,10 +180,6 @@ final class AddressChecks {
         if (agent == null || agent.memberId().isEmpty() || agent.memberId().equals(member.id())) {
             return null;
         }
-        return report.members().stream()
-                .filter(each -> each.id().equals(agent.memberId()))
-                .map(ListedMember::label)
-                .findFirst()
-                .orElse("a member of another cluster");
+        return report.name(agent.memberId(), "a member of another cluster");
     }
 }

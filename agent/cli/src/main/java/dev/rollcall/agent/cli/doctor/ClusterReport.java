@@ -40,7 +40,7 @@ record ClusterReport(
         Map<String, AgentReport> agents = new LinkedHashMap<>();
         reports.forEach((endpoint, report) -> {
             if (report.responds()) {
-                agents.putIfAbsent(name(endpoint, report), report);
+                agents.putIfAbsent(name(report.memberId(), endpoint.toString()), report);
             }
         });
         return agents;
@@ -58,12 +58,13 @@ record ClusterReport(
         return agents;
     }
 
-    private String name(Endpoint endpoint, AgentReport report) {
+    /** Returns the name of a member for the user, or the other text if no member has this ID. */
+    String name(String memberId, String unknown) {
         return members.stream()
-                .filter(member -> member.id().equals(report.memberId()))
+                .filter(member -> member.id().equals(memberId))
                 .map(ListedMember::label)
                 .findFirst()
-                .orElse(endpoint.toString());
+                .orElse(unknown);
     }
 
     /** The report of a member; null if it does not respond to this machine. */

@@ -36,21 +36,17 @@ final class MemberChecks {
                 voters.stream().filter(report::isDown).map(ListedMember::label).toList();
         int running = voters.size() - missing.size();
         int quorum = voters.size() / 2 + 1;
-        return CheckOutcome.of(
-                "leader",
-                "",
-                List.of(
-                        running < quorum
-                                ? new Finding(
-                                        "there is no leader, so writes and registrations wait: " + running + " of "
-                                                + voters.size() + " voters run, " + quorum + " are needed",
-                                        "start " + Diagnosis.names(missing.stream()) + "; only if their disks are lost,"
-                                                + " start one of the others once with --force-new-cluster")
-                                : new Finding(
-                                        "there is no leader, although " + running + " of " + voters.size()
-                                                + " voters run",
-                                        "check that the voters reach each other at their peer URLs, and what 'Peers'"
-                                                + " warns of in their logs")));
+        Finding finding = running < quorum
+                ? new Finding(
+                        "there is no leader, so writes and registrations wait: " + running + " of " + voters.size()
+                                + " voters run, " + quorum + " are needed",
+                        "start " + Diagnosis.names(missing.stream()) + "; only if their disks are lost,"
+                                + " start one of the others once with --force-new-cluster")
+                : new Finding(
+                        "there is no leader, although " + running + " of " + voters.size() + " voters run",
+                        "check that the voters reach each other at their peer URLs, and what 'Peers'"
+                                + " warns of in their logs");
+        return CheckOutcome.of("leader", "", List.of(finding));
     }
 
     static CheckOutcome voters(ClusterReport report) {
@@ -121,10 +117,8 @@ final class MemberChecks {
             for (String error : member.status().errors()) {
                 Matcher alarm = ALARM.matcher(error);
                 if (alarm.find()) {
-                    findings.add(alarm(
-                            report,
-                            name(report, Long.toHexString(Long.parseUnsignedLong(alarm.group(1)))),
-                            alarm.group(2)));
+                    String id = Long.toHexString(Long.parseUnsignedLong(alarm.group(1)));
+                    findings.add(alarm(report, report.name(id, id), alarm.group(2)));
                 }
             }
         }
@@ -139,14 +133,6 @@ final class MemberChecks {
     private static boolean lacksDetails(ClusterReport report) {
         return report.members().stream().anyMatch(ListedMember::responds)
                 && !ListedMember.haveDetails(report.members());
-    }
-
-    private static String name(ClusterReport report, String id) {
-        return report.members().stream()
-                .filter(member -> member.id().equals(id))
-                .map(ListedMember::label)
-                .findFirst()
-                .orElse(id);
     }
 
     private static Finding alarm(ClusterReport report, String member, String type) {
@@ -167,17 +153,14 @@ final class MemberChecks {
             return CheckOutcome.skipped(
                     "space", lacksDetails(report) ? "release 8a8d120 does not list it" : "no member responds");
         }
-        if (largest.status().store().quotaBytes() > 0
-                && largest.status().store().bytes()
-                        > FULL * largest.status().store().quotaBytes()) {
+        ListedMember.StoreSize store = largest.status().store();
+        if (store.quotaBytes() > 0 && store.bytes() > FULL * store.quotaBytes()) {
             findings.add(new Finding(
                     "the store of " + largest.label() + " has "
-                            + size(largest.status().store().bytes()) + " of at most "
-                            + size(largest.status().store().quotaBytes()) + ", then writes are refused",
-                    largest.status().store().inUseBytes()
-                                    < FULL * largest.status().store().bytes()
-                            ? "run 'etcdctl defrag --cluster': "
-                                    + size(largest.status().store().inUseBytes()) + " are in use"
+                            + size(store.bytes()) + " of at most "
+                            + size(store.quotaBytes()) + ", then writes are refused",
+                    store.inUseBytes() < FULL * store.bytes()
+                            ? "run 'etcdctl defrag --cluster': " + size(store.inUseBytes()) + " are in use"
                             : "delete keys that are not needed, or raise --quota-backend-bytes on all members"));
         }
         report.agents().forEach((name, agent) -> {
@@ -197,8 +180,7 @@ final class MemberChecks {
                         "delete keys that are not needed, or give all members more memory (-Xmx)"));
             }
         });
-        return CheckOutcome.of(
-                "space", "the store has " + size(largest.status().store().bytes()), findings);
+        return CheckOutcome.of("space", "the store has " + size(store.bytes()), findings);
     }
 
     private static String size(long bytes) {

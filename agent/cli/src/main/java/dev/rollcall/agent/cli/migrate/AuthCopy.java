@@ -3,22 +3,17 @@ package dev.rollcall.agent.cli.migrate;
 import com.google.protobuf.Empty;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.net.GrpcStatus;
-import dev.rollcall.storage.api.AuthRoleAddRequest;
 import dev.rollcall.storage.api.AuthRoleGetRequest;
 import dev.rollcall.storage.api.AuthRoleGetResponse;
-import dev.rollcall.storage.api.AuthRoleGrantPermissionRequest;
 import dev.rollcall.storage.api.AuthRoleListResponse;
 import dev.rollcall.storage.api.AuthStatusResponse;
-import dev.rollcall.storage.api.AuthUserAddRequest;
 import dev.rollcall.storage.api.AuthUserGetRequest;
 import dev.rollcall.storage.api.AuthUserGetResponse;
-import dev.rollcall.storage.api.AuthUserGrantRoleRequest;
 import dev.rollcall.storage.api.AuthUserListResponse;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Permission;
 import dev.rollcall.storage.api.TokenListResponse;
-import dev.rollcall.storage.api.UserAddOptions;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -68,42 +63,17 @@ final class AuthCopy {
 
     /** Creates the roles, and the users for which there is a password. The others exist. */
     void writeTo(EtcdStore target, Map<String, String> passwords) {
-        roles.forEach((role, permissions) -> {
-            target.change(
-                    EtcdError.ROLE_EXISTS,
-                    EtcdMethod.ROLE_ADD,
-                    AuthRoleAddRequest.newBuilder().setName(role).build());
-            for (Permission permission : permissions) {
-                // etcd 3.4 accepted an empty start, which later versions refuse.
-                boolean fromStart = permission.getKey().isEmpty()
-                        && !permission.getRangeEnd().isEmpty();
-                AuthRoleGrantPermissionRequest grant = AuthRoleGrantPermissionRequest.newBuilder()
-                        .setName(role)
-                        .setPerm(
-                                fromStart
-                                        ? permission.toBuilder()
-                                                .setKey(KeyCursor.ALL.getKey())
-                                                .build()
-                                        : permission)
-                        .build();
-                target.call(EtcdMethod.ROLE_GRANT_PERMISSION, grant, Empty.parser());
-            }
-        });
-        passwords.forEach((user, password) -> target.change(
-                EtcdError.USER_EXISTS,
-                EtcdMethod.USER_ADD,
-                AuthUserAddRequest.newBuilder()
-                        .setName(user)
-                        .setPassword(password)
-                        .setOptions(UserAddOptions.getDefaultInstance())
-                        .build()));
-        users.forEach((user, granted) -> granted.forEach(role -> target.call(
-                EtcdMethod.USER_GRANT_ROLE,
-                AuthUserGrantRoleRequest.newBuilder()
-                        .setUser(user)
-                        .setRole(role)
-                        .build(),
-                Empty.parser())));
+        roles.forEach((role, permissions) -> target.addRole(
+                role, permissions.stream().map(AuthCopy::withStart).toList()));
+        passwords.forEach(target::addUser);
+        users.forEach((user, granted) -> granted.forEach(role -> target.grant(user, role)));
+    }
+
+    /** etcd 3.4 accepted an empty start, which later versions refuse. */
+    private static Permission withStart(Permission permission) {
+        return permission.getKey().isEmpty() && !permission.getRangeEnd().isEmpty()
+                ? permission.toBuilder().setKey(KeyCursor.ALL.getKey()).build()
+                : permission;
     }
 
     /** Whether authentication is enabled. etcd 3.4 has no method for that, but says so when a login fails. */

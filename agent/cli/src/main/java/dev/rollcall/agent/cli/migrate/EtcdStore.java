@@ -15,11 +15,12 @@ import dev.rollcall.storage.api.LeaseTimeToLiveResponse;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** One side of {@code export etcd}. It repeats requests after an election or an ended login. Thread-safe. */
-public final class EtcdStore {
+public final class EtcdStore implements AuthChanges {
     /** A blocking client. */
     public interface Client {
         /** @throws EtcdException if the request fails */
@@ -41,11 +42,7 @@ public final class EtcdStore {
 
     /** Sends a request that may take effect twice. */
     <T extends Message> T call(EtcdMethod method, Message request, Parser<T> parser) {
-        try {
-            return repeat(method, request, parser);
-        } catch (EtcdException e) {
-            throw failed(e);
-        }
+        return Objects.requireNonNull(callUnless(error -> false, method, request, parser));
     }
 
     /** Like {@link #call}, but returns null for an expected error. */
@@ -61,8 +58,8 @@ public final class EtcdStore {
         }
     }
 
-    /** Sends a change, and returns false for this error. */
-    boolean change(EtcdError harmless, EtcdMethod method, Message request) {
+    @Override
+    public boolean change(EtcdError harmless, EtcdMethod method, Message request) {
         return callUnless(harmless::matches, method, request, Empty.parser()) != null;
     }
 

@@ -14,10 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the keys of a range at one revision, with one page in memory. */
 final class KeyCursor {
-    static final RangeRequest ALL = RangeRequest.newBuilder()
-            .setKey(ByteString.copyFrom(new byte[1]))
-            .setRangeEnd(ByteString.copyFrom(new byte[1]))
-            .build();
+    static final RangeRequest ALL = KeyRange.prefix(ByteString.EMPTY).request().build();
 
     private static final int PAGE_BYTES = 2 << 20;
     private static final int PAGE_KEYS_MAX = 10_000;

@@ -11,6 +11,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
@@ -122,7 +123,11 @@ public final class OutputFile {
         }
     }
 
-    private static String reason(IOException e) {
+    /** Says why a file cannot be written. The message of some exceptions is only the path. */
+    public static String reason(IOException e) {
+        if (e instanceof NoSuchFileException) {
+            return "its directory does not exist";
+        }
         String reason = e instanceof FileSystemException failed ? failed.getReason() : e.getMessage();
         return e instanceof AccessDeniedException
                 ? "permission denied"
