@@ -1,7 +1,10 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.agent.cli.http.RegisteredNames;
 import dev.rollcall.registry.model.JsonReader;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -27,11 +30,21 @@ final class AgentsCommand extends RemoteCommand {
         } else if (agents.isEmpty()) {
             command.report(ifEmpty);
         } else {
-            table(agents).print(command.out());
+            table(agents, names(command)).print(command.out());
         }
     }
 
-    private static Table table(List<JsonReader> agents) {
+    /** Returns the registered names by label, because the records of agents have only labels. */
+    private static Map<String, String> names(RemoteCommand command) {
+        try {
+            return command.agentHttp().list("/v1/services", "services").stream()
+                    .collect(Collectors.toMap(service -> service.text("name"), RegisteredNames::ofSummary));
+        } catch (CommandException unavailable) {
+            return Map.of();
+        }
+    }
+
+    private static Table table(List<JsonReader> agents, Map<String, String> names) {
         Table table = new Table("ID", "ADDRESS", "ROLE", "ZONE", "VERSION", "STATE", "SINCE", "INSTANCES", "SERVICES");
         for (JsonReader agent : agents) {
             String state = agent.text("state");
@@ -44,7 +57,9 @@ final class AgentsCommand extends RemoteCommand {
                     state,
                     Times.local(agent.text(state.equals("vanished") ? "vanished" : "started")),
                     agent.source().getValue("instances"),
-                    String.join(",", agent.texts("services")));
+                    agent.texts("services").stream()
+                            .map(label -> names.getOrDefault(label, label))
+                            .collect(Collectors.joining(",")));
         }
         return table;
     }

@@ -194,22 +194,17 @@ final class BlockingEtcdClient implements AutoCloseable {
         if (!(failure instanceof EtcdException error)) {
             return Future.failedFuture(failure);
         }
+        String text = null;
         if (EtcdError.USER_EMPTY.matches(error)) {
-            return Future.failedFuture(
-                    new EtcdException(
-                            error.code(),
-                            error.text()
-                                    + ": authentication is enabled: give --user, --token, or the certificate of a user with --cert and --key"));
+            text = error.text()
+                    + ": authentication is enabled: give --user, --token, or the certificate of a user with --cert and --key";
+        } else if (EtcdError.USER_NOT_FOUND.matches(error)) {
+            text = error.text() + ": create it with 'rollcall auth grant-service' or 'etcdctl user add'";
+        } else if (error.code() == GrpcStatus.UNIMPLEMENTED && error.text().contains("rollcallpb")) {
+            text = "this store has no long-lived tokens: they need voters of this version of Rollcall, not etcd";
         }
-        if (EtcdError.USER_NOT_FOUND.matches(error)) {
-            return Future.failedFuture(new EtcdException(
-                    error.code(),
-                    error.text() + ": create it with 'rollcall auth grant-service' or 'etcdctl user add'"));
-        }
-        if (error.code() == GrpcStatus.UNIMPLEMENTED && error.text().contains("rollcallpb")) {
-            return Future.failedFuture(new EtcdException(
-                    error.code(),
-                    "this store has no long-lived tokens: they need voters of this version of Rollcall, not etcd"));
+        if (text != null) {
+            return Future.failedFuture(new EtcdException(error.code(), text));
         }
         boolean foreign = EtcdError.of(error) == null;
         List<Endpoint> doubtful = tried.stream()

@@ -9,6 +9,7 @@ import dev.rollcall.net.text.PlainText;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -88,11 +89,14 @@ final class DoctorCommand extends RemoteCommand {
     }
 
     private List<CheckOutcome> checks(AgentApi api) {
-        if (!upgrading) {
-            return Diagnosis.of(api, endpoints()).checks();
+        List<CheckOutcome> checks = new ArrayList<>();
+        if (upgrading) {
+            UpgradeGate gate = new UpgradeGate(api, endpoints(), allowDrained);
+            String expected = version == null ? Version.ROLLCALL : version;
+            checks.add(agent == null ? gate.instances() : gate.instances(agent, expected));
         }
-        UpgradeGate gate = new UpgradeGate(api, endpoints(), allowDrained);
-        return agent == null ? gate.checks() : gate.checks(agent, version == null ? Version.ROLLCALL : version);
+        checks.addAll(0, Diagnosis.of(api, endpoints()).checks());
+        return checks;
     }
 
     static void print(List<CheckOutcome> checks, PrintWriter out) {

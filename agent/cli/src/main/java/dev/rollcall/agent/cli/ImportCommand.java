@@ -131,9 +131,11 @@ final class ImportCommand {
                     report.json().put("dryRun", dryRun),
                     report.text(dryRun) + (dryRun ? "\ndry run: nothing was written" : ""));
             out().flush();
-            if (report.different() + report.refused() > 0) {
-                throw new CommandException("items that are not copied: " + (report.different() + report.refused())
-                        + (report.different() > 0 && !overwrite ? "; --overwrite replaces those that differ" : ""));
+            long different = report.total(ImportReport.Outcome.DIFFERENT);
+            long missing = different + report.total(ImportReport.Outcome.REFUSED);
+            if (missing > 0) {
+                throw new CommandException("items that are not copied: " + missing
+                        + (different > 0 && !overwrite ? "; --overwrite replaces those that differ" : ""));
             }
             return 0;
         }

@@ -36,24 +36,17 @@ import picocli.CommandLine.Parameters;
 final class MemberCommand {
     static final String MEMBER = "hexadecimal ID, or name of a member that has been started";
 
-    /** Base class of commands that change one member. */
+    /** Base class of commands that change one member. The name of each is a verb that ends with e. */
     abstract static class ChangeCommand extends RemoteCommand {
         @Parameters(index = "0", paramLabel = "MEMBER", description = MEMBER)
         private String member = "";
-
-        private final String outcome;
-
-        /** @param outcome as printed, e.g. "removed" */
-        ChangeCommand(String outcome) {
-            this.outcome = outcome;
-        }
 
         @Override
         public final Integer call() {
             try (BlockingEtcdClient calls = etcdClient()) {
                 long id = idOf(calls, member);
                 JsonArray members = MemberCommand.json(change(calls, id));
-                out().println(json() ? members.encode() : "member " + Long.toHexString(id) + " " + outcome);
+                out().println(json() ? members.encode() : "member " + Long.toHexString(id) + " " + name() + "d");
             }
             return 0;
         }
@@ -158,9 +151,6 @@ final class MemberCommand {
             description = "Removes a member permanently. Its process exits.",
             footer = {"", "Example: rollcall member remove n3"})
     static final class Remove extends ChangeCommand {
-        Remove() {
-            super("removed");
-        }
 
         @Override
         List<Member> change(BlockingEtcdClient calls, long id) {
@@ -185,10 +175,6 @@ final class MemberCommand {
                 description = "new peer URLs")
         private List<String> peerUrls = List.of();
 
-        Update() {
-            super("updated");
-        }
-
         @Override
         List<Member> change(BlockingEtcdClient calls, long id) {
             MemberUpdateRequest request = MemberUpdateRequest.newBuilder()
@@ -205,9 +191,6 @@ final class MemberCommand {
             description = "Promotes a learner that has caught up to a voter.",
             footer = {"", "Example: rollcall member promote n4"})
     static final class Promote extends ChangeCommand {
-        Promote() {
-            super("promoted");
-        }
 
         @Override
         List<Member> change(BlockingEtcdClient calls, long id) {

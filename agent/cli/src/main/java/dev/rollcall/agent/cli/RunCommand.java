@@ -4,13 +4,12 @@ import dev.rollcall.agent.cli.help.Suggestions;
 import dev.rollcall.agent.cli.run.OwnAgent;
 import dev.rollcall.agent.cli.run.Registration;
 import dev.rollcall.agent.cli.run.Supervisor;
+import dev.rollcall.agent.net.HostName;
 import dev.rollcall.registry.model.InvalidServiceException;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
@@ -121,7 +120,7 @@ final class RunCommand extends LastingCommand {
         List<String> flags = new ArrayList<>(List.of("--join=" + members));
         // An agent without a name has that of its host, which other agents of this host would share.
         String name = orVariable(agentName, "ROLLCALL_NAME");
-        flags.add("--name=" + (name != null ? name : hostName() + "-" + service.id()));
+        flags.add("--name=" + (name != null ? name : HostName.of(Map.of()) + "-" + service.id()));
         CommandSpec ofService = Objects.requireNonNull(spec.mixins().get("service"));
         for (OptionSpec option : parsed.matchedOptionsSet()) {
             if (ofService.findOption(option.longestName()) != null) {
@@ -154,17 +153,5 @@ final class RunCommand extends LastingCommand {
     private static @Nullable String orVariable(@Nullable String given, String variable) {
         String value = System.getenv().getOrDefault(variable, "").strip();
         return given != null || value.isEmpty() ? given : value;
-    }
-
-    private static String hostName() {
-        try {
-            // The JDK resolves the name, which can fail or take seconds.
-            Path kernel = Path.of("/proc/sys/kernel/hostname");
-            return Files.exists(kernel)
-                    ? Files.readString(kernel).strip()
-                    : InetAddress.getLocalHost().getHostName();
-        } catch (IOException e) {
-            throw new CommandException("the name of this host is unknown: set --name");
-        }
     }
 }

@@ -3,14 +3,11 @@ package dev.rollcall.agent.cli;
 import dev.rollcall.agent.cli.doctor.AgentApi;
 import dev.rollcall.agent.cli.doctor.Builds;
 import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.storage.api.StatusResponse;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import picocli.CommandLine.Command;
@@ -23,7 +20,19 @@ import picocli.CommandLine.Command;
 final class StatusCommand extends RemoteCommand {
     @Override
     public Integer call() {
-        List<JsonObject> rows = new ArrayList<>();
+        Table table = new Table(
+                "ENDPOINT",
+                "ID",
+                "VERSION",
+                "DB SIZE",
+                "IN USE",
+                "ROLE",
+                "TERM",
+                "INDEX",
+                "APPLIED",
+                "ERRORS",
+                "BUILD");
+        JsonArray rows = new JsonArray();
         boolean healthy = true;
         AgentApi http = agentHttp();
         try (BlockingEtcdClient calls = etcdClient()) {
@@ -39,17 +48,15 @@ final class StatusCommand extends RemoteCommand {
                     healthy &= status.getErrorsCount() == 0 && status.getLeader() != 0;
                     String build = Builds.of(http, response.getKey());
                     rows.add(describe(row, status).put("build", build.isEmpty() ? null : build));
+                    addRow(table, response.getKey(), status, build);
                 } catch (CommandException e) {
                     healthy = false;
                     rows.add(row.put("error", e.line()));
+                    table.row(response.getKey(), "", "", "", "", "", "", "", "", e.line(), "");
                 }
             }
         }
-        if (json()) {
-            out().println(new JsonArray(rows).encode());
-        } else {
-            print(rows.stream().map(JsonReader::new).toList());
-        }
+        out().println(json() ? rows.encode() : table.text());
         return healthy ? 0 : 1;
     }
 
@@ -68,39 +75,20 @@ final class StatusCommand extends RemoteCommand {
                 .put("errors", new JsonArray(status.getErrorsList()));
     }
 
-    private void print(List<JsonReader> rows) {
-        Table table = new Table(
-                "ENDPOINT",
-                "ID",
-                "VERSION",
-                "DB SIZE",
-                "IN USE",
-                "ROLE",
-                "TERM",
-                "INDEX",
-                "APPLIED",
-                "ERRORS",
-                "BUILD");
-        for (JsonReader row : rows) {
-            if (row.has("error")) {
-                table.row(row.text("endpoint"), "", "", "", "", "", "", "", "", row.text("error"), "");
-                continue;
-            }
-            String errors = !row.has("leader") ? "no leader" : String.join(",", row.texts("errors"));
-            table.row(
-                    row.text("endpoint"),
-                    row.text("memberId"),
-                    row.text("version"),
-                    size(row.longNumber("dbSizeBytes")),
-                    size(row.longNumber("dbSizeInUseBytes")),
-                    row.flag("isLeader") ? "leader" : row.flag("isLearner") ? "learner" : "follower",
-                    row.longNumber("raftTerm"),
-                    row.longNumber("raftIndex"),
-                    row.longNumber("raftAppliedIndex"),
-                    errors,
-                    row.text("build"));
-        }
-        table.print(out());
+    private static void addRow(Table table, Endpoint endpoint, StatusResponse status, String build) {
+        long id = status.getHeader().getMemberId();
+        table.row(
+                endpoint,
+                Long.toHexString(id),
+                status.getVersion(),
+                size(status.getDbSize()),
+                size(status.getDbSizeInUse()),
+                status.getLeader() == id ? "leader" : status.getIsLearner() ? "learner" : "follower",
+                status.getRaftTerm(),
+                status.getRaftIndex(),
+                status.getRaftAppliedIndex(),
+                status.getLeader() == 0 ? "no leader" : String.join(",", status.getErrorsList()),
+                build);
     }
 
     /** Formats a size in powers of 1024. */

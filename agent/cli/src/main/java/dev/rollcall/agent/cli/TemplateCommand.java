@@ -1,7 +1,6 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.base.Signals;
-import dev.rollcall.agent.cli.template.Agents;
 import dev.rollcall.agent.cli.template.Feeds;
 import dev.rollcall.agent.cli.template.OutputFile;
 import dev.rollcall.agent.cli.template.Updater;
@@ -12,6 +11,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -70,12 +70,10 @@ final class TemplateCommand extends LastingCommand {
     public Integer call() throws InterruptedException {
         requireConsistentOptions();
         HostResolver.shortenJvmCache();
-        List<Endpoint> endpoints = endpoints();
+        List<Feeds.Agent> agents = new ArrayList<>();
+        endpoints().forEach(endpoint -> agents.add(path -> open(endpoint, path)));
         request(http -> http); // Wrong certificates and passwords are errors at the start.
-        try (Feeds feeds = new Feeds(
-                new Agents(endpoints.size(), (agent, path) -> open(endpoints.get(agent), path)),
-                emptyDelay,
-                this::report)) {
+        try (Feeds feeds = new Feeds(agents, emptyDelay, this::report)) {
             Updater updater = new Updater(template, feeds, this::report);
             if (to == null) {
                 out().print(updater.renderOnce("", false));

@@ -130,11 +130,34 @@ final class XdsCommand {
                 "Example: rollcall xds bootstrap envoy --listen 127.0.0.1:8000 > envoy.json; envoy -c envoy.json"
             })
     static final class Envoy extends Client {
-        private static final String TYPES = "type.googleapis.com/envoy.extensions.filters.";
-        private static final String LOWER_HOST = """
-                function envoy_on_request(request)
-                  request:headers():replace(':authority', request:headers():get(':authority'):lower())
-                end""";
+        /**
+         * Host names ignore case, and the names of clusters do not. Only a host with a capital letter runs the script. Envoy's default
+         * timeout would end each stream after 15 s. With use_remote_address, it adds X-Forwarded-For.
+         */
+        private static final String LISTENER = """
+                {"name": "gateway", "filter_chains": [{"filters": [{"name": "http", "typed_config": {
+                  "@type": "TYPES.network.http_connection_manager.v3.HttpConnectionManager",
+                  "stat_prefix": "gateway", "use_remote_address": true,
+                  "strip_any_host_port": true, "strip_trailing_host_dot": true,
+                  "http_protocol_options": {"accept_http_10": true},
+                  "upgrade_configs": [{"upgrade_type": "websocket"}],
+                  "route_config": {"virtual_hosts": [{"name": "all", "domains": ["*"], "routes": [
+                    {"match": {"prefix": "/", "headers": [
+                       {"name": ":authority", "string_match": {"safe_regex": {"regex": ".*[A-Z].*"}}}]},
+                     "route": {"cluster_header": ":authority", "timeout": "0s"},
+                     "typed_per_filter_config": {"lua": {"@type": "TYPES.http.lua.v3.LuaPerRoute",
+                       "source_code": {"inline_string": "function envoy_on_request(request)\\n\
+                  request:headers():replace(':authority', request:headers():get(':authority'):lower())\\nend"}}}},
+                    {"match": {"prefix": "/"}, "route": {"cluster_header": ":authority", "timeout": "0s"}}]}]},
+                  "http_filters": [
+                    {"name": "lua", "typed_config": {"@type": "TYPES.http.lua.v3.Lua"}},
+                    {"name": "router", "typed_config": {"@type": "TYPES.http.router.v3.Router"}}]}}]}]}
+                """.replace("TYPES", "type.googleapis.com/envoy.extensions.filters");
+
+        private static final String HTTP2 = """
+                {"envoy.extensions.upstreams.http.v3.HttpProtocolOptions": {
+                  "@type": "type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions",
+                  "explicit_http_config": {"http2_protocol_options": {}}}}""";
         private static final int MAX_BACKOFF_MS = 3_000;
         private static final int PING_MS = 10_000;
         private static final int MAX_RESPONSE_BYTES = 64 << 20;
@@ -177,16 +200,12 @@ final class XdsCommand {
             if (agents.size() > 1) {
                 warn("Envoy uses one agent: " + agents.get(0));
             }
-            JsonObject dynamic = JsonObject.of(
-                    "ads_config",
-                    JsonObject.of(
-                            "api_type",
-                            "GRPC",
-                            "set_node_on_first_message_only",
-                            true,
-                            "grpc_services",
-                            JsonArray.of(agent(agents.get(0), files))));
-            JsonObject fixed = JsonObject.of("listeners", JsonArray.of(listener()));
+            JsonObject ads = JsonObject.of("api_type", "GRPC", "set_node_on_first_message_only", true)
+                    .put("grpc_services", JsonArray.of(agent(agents.get(0), files)));
+            JsonObject dynamic = JsonObject.of("ads_config", ads);
+            JsonObject listener = JsonObject.of("name", "gateway", "address", address("--listen", listen))
+                    .mergeIn(new JsonObject(LISTENER));
+            JsonObject fixed = JsonObject.of("listeners", JsonArray.of(listener));
             if (services.isEmpty()) {
                 dynamic.put("cds_config", fromAgent());
             } else {
@@ -250,65 +269,11 @@ final class XdsCommand {
                 JsonObject cluster = JsonObject.of(
                         "name", name, "type", "EDS", "eds_cluster_config", JsonObject.of("eds_config", fromAgent()));
                 if (service.contains("=")) {
-                    String options = "envoy.extensions.upstreams.http.v3.HttpProtocolOptions";
-                    cluster.put(
-                            "typed_extension_protocol_options",
-                            JsonObject.of(
-                                    options,
-                                    JsonObject.of(
-                                            "@type",
-                                            "type.googleapis.com/" + options,
-                                            "explicit_http_config",
-                                            JsonObject.of("http2_protocol_options", new JsonObject()))));
+                    cluster.put("typed_extension_protocol_options", new JsonObject(HTTP2));
                 }
                 clusters.add(cluster);
             }
             return clusters;
-        }
-
-        private JsonObject listener() {
-            JsonObject host = JsonObject.of("name", "all", "domains", JsonArray.of("*"), "routes", routes());
-            JsonObject lua =
-                    JsonObject.of("name", "lua", "typed_config", JsonObject.of("@type", TYPES + "http.lua.v3.Lua"));
-            JsonObject router = JsonObject.of(
-                    "name", "router", "typed_config", JsonObject.of("@type", TYPES + "http.router.v3.Router"));
-            JsonObject manager = new JsonObject()
-                    .put("@type", TYPES + "network.http_connection_manager.v3.HttpConnectionManager")
-                    .put("stat_prefix", "gateway")
-                    .put("use_remote_address", true) // adds X-Forwarded-For
-                    .put("strip_any_host_port", true)
-                    .put("strip_trailing_host_dot", true)
-                    .put("http_protocol_options", JsonObject.of("accept_http_10", true))
-                    .put("upgrade_configs", JsonArray.of(JsonObject.of("upgrade_type", "websocket")))
-                    .put("route_config", JsonObject.of("virtual_hosts", JsonArray.of(host)))
-                    .put("http_filters", JsonArray.of(lua, router));
-            JsonObject filter = JsonObject.of("name", "http", "typed_config", manager);
-            return JsonObject.of(
-                    "name", "gateway",
-                    "address", address("--listen", listen),
-                    "filter_chains", JsonArray.of(JsonObject.of("filters", JsonArray.of(filter))));
-        }
-
-        /** Host names ignore case, and the names of clusters do not. Only a host with a capital letter runs the script. */
-        private static JsonArray routes() {
-            JsonObject capitals = JsonObject.of(
-                    "name",
-                    ":authority",
-                    "string_match",
-                    JsonObject.of("safe_regex", JsonObject.of("regex", ".*[A-Z].*")));
-            JsonObject script = JsonObject.of(
-                    "@type",
-                    TYPES + "http.lua.v3.LuaPerRoute",
-                    "source_code",
-                    JsonObject.of("inline_string", LOWER_HOST));
-            // Envoy's default timeout would end each stream after 15 s.
-            JsonObject forward = JsonObject.of("cluster_header", ":authority", "timeout", "0s");
-            return JsonArray.of(
-                    JsonObject.of(
-                            "match", JsonObject.of("prefix", "/", "headers", JsonArray.of(capitals)),
-                            "route", forward,
-                            "typed_per_filter_config", JsonObject.of("lua", script)),
-                    JsonObject.of("match", JsonObject.of("prefix", "/"), "route", forward));
         }
 
         private static JsonObject address(String option, String text) {

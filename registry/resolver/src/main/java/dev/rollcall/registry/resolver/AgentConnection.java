@@ -91,8 +91,9 @@ final class AgentConnection {
     static Future<HttpClientConnection> open(
             Vertx vertx, HttpClientAgent client, RollcallOptions options, Authority agent) {
         HttpConnectOptions to = new HttpConnectOptions().setHost(agent.host()).setPort(agent.port());
-        return options.tls()
-                ? AgentTls.read(vertx, options)
+        AgentTls files = options.tls();
+        return files != null
+                ? files.read(vertx)
                         .compose(tls -> connect(client, to.setSsl(true).setSslOptions(tls)))
                 : connect(client, to);
     }

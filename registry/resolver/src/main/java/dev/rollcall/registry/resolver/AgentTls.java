@@ -9,17 +9,16 @@ import io.vertx.core.net.PemKeyCertOptions;
 import io.vertx.core.net.PemTrustOptions;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /** Reads the certificates for a new connection to an agent, so that replaced files need no restart. */
-final class AgentTls {
-    private AgentTls() {}
-
-    static Future<ClientSSLOptions> read(Vertx vertx, RollcallOptions options) {
+record AgentTls(
+        @Nullable Path ca,
+        @Nullable Path certificate,
+        @Nullable Path key) {
+    Future<ClientSSLOptions> read(Vertx vertx) {
         ClientSSLOptions tls =
                 new ClientSSLOptions().setHostnameVerificationAlgorithm("HTTPS").setUseAlpn(true);
-        Path ca = options.caFile();
-        Path certificate = options.certificateFile();
-        Path key = options.keyFile();
         Future<Void> trust = ca == null
                 ? Future.succeededFuture()
                 : read(vertx, ca)

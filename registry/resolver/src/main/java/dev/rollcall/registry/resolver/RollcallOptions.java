@@ -20,10 +20,7 @@ public final class RollcallOptions {
 
     // Modified only while a copy is created.
     private List<Authority> agents = List.of();
-    private boolean tls;
-    private @Nullable Path caFile;
-    private @Nullable Path certificateFile;
-    private @Nullable Path keyFile;
+    private @Nullable AgentTls tls;
     private Duration firstListTimeout = Duration.ofSeconds(5);
     private Duration silenceTimeout = Duration.ofSeconds(40);
     private Duration maxBackoff = Duration.ofSeconds(5);
@@ -69,9 +66,9 @@ public final class RollcallOptions {
             throw new IllegalArgumentException("no agent configured: at least one host:port is required");
         }
         RollcallOptions options = new RollcallOptions();
-        options.tls = agents[0].startsWith(HTTPS);
+        options.tls = agents[0].startsWith(HTTPS) ? new AgentTls(null, null, null) : null;
         options.agents = Arrays.stream(agents)
-                .map(agent -> parseAgent(agent, options.tls))
+                .map(agent -> parseAgent(agent, options.tls != null))
                 .toList();
         return options;
     }
@@ -80,9 +77,6 @@ public final class RollcallOptions {
         RollcallOptions copy = new RollcallOptions();
         copy.agents = agents;
         copy.tls = tls;
-        copy.caFile = caFile;
-        copy.certificateFile = certificateFile;
-        copy.keyFile = keyFile;
         copy.firstListTimeout = firstListTimeout;
         copy.silenceTimeout = silenceTimeout;
         copy.maxBackoff = maxBackoff;
@@ -99,17 +93,14 @@ public final class RollcallOptions {
 
     /** Sets the CA certificates that agents are verified with, in PEM; by default those of the JVM. Read for each connection. */
     public RollcallOptions withCaFile(Path file) {
-        requireTls();
-        return with(copy -> copy.caFile = file);
+        AgentTls files = requireTls();
+        return with(copy -> copy.tls = new AgentTls(file, files.certificate(), files.key()));
     }
 
     /** Sets the client certificate and its private key, in PEM, for agents that require one. Read for each connection. */
     public RollcallOptions withCertificate(Path certificate, Path key) {
-        requireTls();
-        return with(copy -> {
-            copy.certificateFile = certificate;
-            copy.keyFile = key;
-        });
+        AgentTls files = requireTls();
+        return with(copy -> copy.tls = new AgentTls(files.ca(), certificate, key));
     }
 
     /** Sets the token for registrations, and for lookups at agents with {@code --require-read-permission}. Surrounding white space is ignored. */
@@ -126,10 +117,11 @@ public final class RollcallOptions {
         return token == null ? request : request.putHeader(HttpHeaders.AUTHORIZATION, "Bearer " + token);
     }
 
-    private void requireTls() {
-        if (!tls) {
+    private AgentTls requireTls() {
+        if (tls == null) {
             throw new IllegalArgumentException("certificates need agents that begin with https://");
         }
+        return tls;
     }
 
     /** Sets how long a request waits for the first endpoint list of a service; 5 s by default. */
@@ -194,23 +186,9 @@ public final class RollcallOptions {
         return agents;
     }
 
-    boolean tls() {
+    @Nullable
+    AgentTls tls() {
         return tls;
-    }
-
-    @Nullable
-    Path caFile() {
-        return caFile;
-    }
-
-    @Nullable
-    Path certificateFile() {
-        return certificateFile;
-    }
-
-    @Nullable
-    Path keyFile() {
-        return keyFile;
     }
 
     /** See {@link #withFirstListTimeout}. */
@@ -275,9 +253,6 @@ public final class RollcallOptions {
         return Arrays.asList(
                 agents,
                 tls,
-                caFile,
-                certificateFile,
-                keyFile,
                 firstListTimeout,
                 silenceTimeout,
                 maxBackoff,

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.resolver;
 
+import dev.rollcall.net.text.EventStreamParser;
 import dev.rollcall.net.text.Labels;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -153,7 +154,7 @@ final class ServiceStream {
             }
             lastByteNanos = System.nanoTime();
             try {
-                parser.feed(chunk);
+                parser.feed(chunk.getBytes());
             } catch (RuntimeException broken) {
                 reopenLater(connection, "invalid endpoint list: " + broken.getMessage());
             }

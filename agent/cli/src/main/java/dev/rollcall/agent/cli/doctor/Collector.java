@@ -7,6 +7,7 @@ import dev.rollcall.agent.cli.http.RegisteredNames;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -54,11 +55,7 @@ final class Collector {
     /** Agents that did not respond to the first request. They get no others, since each may take until its timeout. */
     private final Map<Endpoint, IOException> failures = new ConcurrentHashMap<>();
 
-    private final ExecutorService threads = Executors.newCachedThreadPool(task -> {
-        Thread thread = new Thread(task, "doctor");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ExecutorService threads = Executors.newCachedThreadPool(new DefaultThreadFactory("doctor", true));
 
     private Collector(AgentApi api) {
         this.api = api;
@@ -86,8 +83,8 @@ final class Collector {
         Set<Endpoint> agents = new LinkedHashSet<>(endpoints);
         endpoints.forEach(endpoint -> urls.put(AgentReport.url(endpoint), endpoint));
         for (ListedMember member : members) {
-            member.clientUrls().forEach(url -> add(url, urls, agents));
-            member.peerUrls().forEach(url -> add(url, urls, new LinkedHashSet<>()));
+            member.urls().forEach(url -> urls.put(url, Endpoint.parse(url)));
+            member.clientUrls().forEach(url -> agents.add(Endpoint.parse(url)));
         }
         CompletableFuture<Map<Endpoint, AgentReport>> reports =
                 run(() -> forEach(agents, agent -> report(agent, leader)));
@@ -128,12 +125,6 @@ final class Collector {
 
     private static Set<String> ids(List<ListedMember> list) {
         return list.stream().map(ListedMember::id).collect(Collectors.toSet());
-    }
-
-    private static void add(String url, Map<String, Endpoint> urls, Set<Endpoint> agents) {
-        Endpoint endpoint = Endpoint.parse(url);
-        urls.put(url, endpoint);
-        agents.add(endpoint);
     }
 
     private <R> CompletableFuture<R> run(Supplier<R> task) {

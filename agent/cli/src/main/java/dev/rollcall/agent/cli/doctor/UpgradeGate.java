@@ -26,28 +26,13 @@ public final class UpgradeGate {
         this.allowDrained = allowDrained;
     }
 
-    /** Runs all checks of {@link Diagnosis}, and checks that the given agents have registered their instances again. */
-    public List<CheckOutcome> checks() {
-        return withDiagnosis(instances());
-    }
-
-    /** Like {@link #checks()}, for the agents with this name or address, which only the store has to know. */
-    public List<CheckOutcome> checks(String agent, String version) {
-        return withDiagnosis(instances(agent, version));
-    }
-
-    private List<CheckOutcome> withDiagnosis(CheckOutcome instances) {
-        List<CheckOutcome> checks = new ArrayList<>(Diagnosis.of(api, endpoints).checks());
-        checks.add(instances);
-        return checks;
-    }
-
     /** Whether a problem of this check means that the upgrade has to wait. */
     public static boolean isDecisive(CheckOutcome check) {
         return DECISIVE.contains(check.name());
     }
 
-    CheckOutcome instances() {
+    /** Checks that the given agents have registered their instances again. */
+    public CheckOutcome instances() {
         List<Finding> findings = new ArrayList<>();
         for (Endpoint endpoint : endpoints) {
             try {
@@ -65,7 +50,8 @@ public final class UpgradeGate {
                 findings);
     }
 
-    CheckOutcome instances(String name, String version) {
+    /** Like {@link #instances()}, for the agents with this name or address, which only the store has to know. */
+    public CheckOutcome instances(String name, String version) {
         List<Finding> findings = new ArrayList<>();
         try {
             List<JsonReader> agents = list(endpoints.get(0), "/v1/agents", "agents").stream()

@@ -31,7 +31,7 @@ public final class ImportReport {
     }
 
     /** What has happened to an item. */
-    enum Outcome {
+    public enum Outcome {
         COPIED,
         UNCHANGED,
         /** It differed in Rollcall, and has Consul's content now. */
@@ -94,17 +94,8 @@ public final class ImportReport {
         notes.computeIfAbsent(what, key -> new Items()).add(name);
     }
 
-    /** Number of items that differ in Rollcall and were not replaced. */
-    public long different() {
-        return total(Outcome.DIFFERENT);
-    }
-
-    /** Number of items that Rollcall has not accepted. */
-    public long refused() {
-        return total(Outcome.REFUSED);
-    }
-
-    private synchronized long total(Outcome outcome) {
+    /** Returns the number of items of all kinds with this outcome. */
+    public synchronized long total(Outcome outcome) {
         return Arrays.stream(Kind.values())
                 .mapToLong(kind -> count(kind, outcome))
                 .sum();

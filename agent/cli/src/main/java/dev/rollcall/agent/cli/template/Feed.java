@@ -3,15 +3,15 @@ package dev.rollcall.agent.cli.template;
 import dev.rollcall.agent.cli.http.RegisteredNames;
 import dev.rollcall.net.Authority;
 import dev.rollcall.net.Backoff;
+import dev.rollcall.net.text.EventStreamParser;
 import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonObject;
-import java.io.BufferedInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -35,7 +35,7 @@ final class Feed implements AutoCloseable {
     private static final int MAX_EVENT_BYTES = 16 << 20;
 
     private final String service;
-    private final Agents agents;
+    private final List<Feeds.Agent> agents;
     private final Duration emptyDelay;
     private final Runnable changed;
     private final KnownList list;
@@ -49,7 +49,7 @@ final class Feed implements AutoCloseable {
     private volatile boolean closed;
 
     /** @param changed runs after a change of the list or the problem */
-    Feed(String service, Agents agents, boolean inFile, Duration emptyDelay, Runnable changed) {
+    Feed(String service, List<Feeds.Agent> agents, boolean inFile, Duration emptyDelay, Runnable changed) {
         this.service = service;
         this.agents = agents;
         this.emptyDelay = emptyDelay;
@@ -69,7 +69,7 @@ final class Feed implements AutoCloseable {
 
     /** Returns why the list is not kept up to date; null if it is, or until each agent has failed. */
     synchronized @Nullable String problem() {
-        return failures >= agents.count() ? problem : null;
+        return failures >= agents.size() ? problem : null;
     }
 
     /** The stream ends with its next event or heartbeat. */
@@ -80,9 +80,9 @@ final class Feed implements AutoCloseable {
 
     private void follow() {
         String path = "/v1/services" + (service.equals(NAMES) ? "" : "/" + Labels.of(service));
-        for (int agent = 0; !closed; agent = (agent + 1) % agents.count()) {
-            try (InputStream stream = agents.streams().open(agent, path)) {
-                read(new BufferedInputStream(stream));
+        for (int agent = 0; !closed; agent = (agent + 1) % agents.size()) {
+            try (InputStream stream = agents.get(agent).open(path)) {
+                read(stream);
             } catch (IOException e) {
                 failed(String.valueOf(e.getMessage()));
             } catch (RuntimeException e) {
@@ -96,43 +96,39 @@ final class Feed implements AutoCloseable {
         }
     }
 
-    /** An agent sends the data of an event in one line. */
     private void read(InputStream stream) throws IOException {
         Map<String, String> names = new HashMap<>();
         boolean hasList = false;
+        List<String> events = new ArrayList<>();
+        EventStreamParser parser = new EventStreamParser(MAX_EVENT_BYTES, (name, data) -> events.add(data));
+        byte[] buffer = new byte[8_192];
         while (!closed) {
-            String line = readLine(stream);
-            if (line.startsWith("data:")) {
-                JsonReader event = new JsonReader(new JsonObject(line.substring("data:".length())));
-                received(event, service.equals(NAMES) ? names(event, names) : endpoints(event));
-                hasList = true;
-                backoff.reset();
-            } else if (line.equals(":") && !hasList) {
-                throw new IOException("the agent has no list yet: it has no contact with the quorum");
+            parser.feed(next(stream, buffer));
+            for (String data : events) {
+                if (!data.isEmpty()) {
+                    JsonReader event = new JsonReader(new JsonObject(data));
+                    received(event, service.equals(NAMES) ? names(event, names) : endpoints(event));
+                    hasList = true;
+                    backoff.reset();
+                } else if (!hasList) {
+                    throw new IOException("the agent has no list yet: it has no contact with the quorum");
+                }
             }
+            events.clear();
         }
     }
 
-    private static String readLine(InputStream stream) throws IOException {
-        ByteArrayOutputStream line = new ByteArrayOutputStream();
-        for (int next = readByte(stream); next != '\n'; next = readByte(stream)) {
-            if (next < 0) {
-                throw new IOException("the connection to the agent has ended");
-            }
-            if (line.size() == MAX_EVENT_BYTES) {
-                throw new IOException("a list is larger than " + MAX_EVENT_BYTES + " bytes");
-            }
-            line.write(next);
-        }
-        return line.toString(StandardCharsets.UTF_8).strip();
-    }
-
-    private static int readByte(InputStream stream) {
+    private static byte[] next(InputStream stream, byte[] buffer) throws IOException {
+        int length;
         try {
-            return stream.read();
+            length = stream.read(buffer);
         } catch (IOException brokenOrSilent) {
-            return -1;
+            length = -1;
         }
+        if (length < 0) {
+            throw new IOException("the connection to the agent has ended");
+        }
+        return Arrays.copyOf(buffer, length);
     }
 
     private synchronized void received(JsonReader event, List<Object> items) throws IOException {
@@ -173,7 +169,7 @@ final class Feed implements AutoCloseable {
         list.distrust();
         problem = reason;
         // Later failures wake no update, so that an outage does not delay the changes of other lists.
-        if (failures < agents.count()) {
+        if (failures < agents.size()) {
             failures++;
             changed.run();
         }

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.cli.template;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -12,6 +13,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Follows the lists that a template uses. Which ones it uses shows when it is rendered. One thread, except for {@link #wake}. */
@@ -24,7 +26,7 @@ public final class Feeds implements AutoCloseable {
 
     private static final Duration LATER_LOOKUP = Duration.ofMillis(500);
 
-    private final Agents agents;
+    private final List<Agent> agents;
     private final Duration emptyDelay;
     private final Consumer<String> report;
     private final Map<String, Feed> feeds = new LinkedHashMap<>();
@@ -33,7 +35,13 @@ public final class Feeds implements AutoCloseable {
     private Duration lookupTimeout = FIRST_LOOKUP;
     private boolean outage;
 
-    public Feeds(Agents agents, Duration emptyDelay, Consumer<String> report) {
+    /** Opens the event streams of an agent. The message of an exception is for the user. Thread-safe. */
+    public interface Agent {
+        InputStream open(String path) throws IOException;
+    }
+
+    /** @param agents in the order of preference */
+    public Feeds(List<Agent> agents, Duration emptyDelay, Consumer<String> report) {
         this.agents = agents;
         this.emptyDelay = emptyDelay;
         this.report = report;
@@ -105,21 +113,16 @@ public final class Feeds implements AutoCloseable {
     /** Returns why no agent sends a list that is missing; null if there is no such reason. */
     @Nullable
     String whyMissing() {
-        return feeds.values().stream()
-                .filter(feed -> feed.get() == null)
-                .map(Feed::problem)
-                .filter(Objects::nonNull)
-                .findFirst()
-                .orElse(null);
+        return problem(feeds.values().stream().filter(feed -> feed.get() == null));
+    }
+
+    private static @Nullable String problem(Stream<Feed> some) {
+        return some.map(Feed::problem).filter(Objects::nonNull).findFirst().orElse(null);
     }
 
     /** Reports the start and the end of an outage. */
     void reportOutage() {
-        String problem = feeds.values().stream()
-                .map(Feed::problem)
-                .filter(Objects::nonNull)
-                .findFirst()
-                .orElse(null);
+        String problem = problem(feeds.values().stream());
         if (outage != (problem != null)) {
             report.accept(problem == null ? "the lists are current again" : "no current list: " + problem);
         }

@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -33,6 +34,8 @@ class FeedsTest {
     Path directory;
 
     private final HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+
+    private String item = "${i.hostport}";
 
     FeedsTest() throws IOException {
         server.start();
@@ -54,6 +57,13 @@ class FeedsTest {
     void withoutAFileAnUnreliableListIsUsedUnlessItIsEmpty() throws Exception {
         assertEquals("[::1]:80", render(false, ONE + ",'stale':true"));
         assertThrows(IOException.class, () -> render(false, NONE + ",'incomplete':true"));
+    }
+
+    @Test
+    void passesOnNewFieldsAndCompletesThoseOfEarlierAgents() throws Exception {
+        item = "${i.owner} ${i.name} ${i.registeredId} ${i.weight}";
+        assertEquals(
+                "ann web a 1", render(false, ONE.replace("'weight':1", "'weight':0,'service':'web','owner':'ann'")));
     }
 
     @Test
@@ -106,15 +116,15 @@ class FeedsTest {
                             .getBytes(StandardCharsets.UTF_8));
             exchange.getResponseBody().flush();
         });
-        Agents agents = new Agents(
-                events.length,
-                (agent, path) -> URI.create(
+        List<Feeds.Agent> agents = IntStream.range(0, events.length)
+                .<Feeds.Agent>mapToObj(agent -> path -> URI.create(
                                 "http://127.0.0.1:" + server.getAddress().getPort() + prefix + agent + path)
                         .toURL()
                         .openConnection(Proxy.NO_PROXY)
-                        .getInputStream());
+                        .getInputStream())
+                .toList();
         Path template = Files.writeString(
-                directory.resolve("t.ftl"), "<#list service('web') as i>${i.hostport}<#else>none</#list>");
+                directory.resolve("t.ftl"), "<#list service('web') as i>" + item + "<#else>none</#list>");
         try (Feeds feeds = new Feeds(agents, Duration.ofMillis(1), line -> {})) {
             return new Updater(template, feeds, line -> {}).renderOnce("", inFile);
         }

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.config;
+package dev.rollcall.agent.net;
 
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,6 +1,5 @@
-package dev.rollcall.registry.resolver;
+package dev.rollcall.net.text;
 
-import io.vertx.core.buffer.Buffer;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.function.BiConsumer;
@@ -10,7 +9,9 @@ import java.util.function.BiConsumer;
  * a stream needs them. Lines end in LF, CR or CRLF, a blank line ends an event, data lines are joined by LF, comments
  * and unknown fields are skipped. The {@code id} field is ignored, because each event of an agent is a full list.
  */
-final class EventStreamParser {
+public final class EventStreamParser {
+    /** The name of the event that stands for an empty comment, with which an agent shows that it lives. */
+    public static final String HEARTBEAT = ":";
 
     private static final String DEFAULT_EVENT = "message";
     private static final char BYTE_ORDER_MARK = '\uFEFF';
@@ -29,7 +30,7 @@ final class EventStreamParser {
      * @param maxEventBytes maximum size of one event
      * @param onEvent receives the name and data of each event
      */
-    EventStreamParser(int maxEventBytes, BiConsumer<String, String> onEvent) {
+    public EventStreamParser(int maxEventBytes, BiConsumer<String, String> onEvent) {
         this.maxEventBytes = maxEventBytes;
         this.onEvent = onEvent;
     }
@@ -39,8 +40,7 @@ final class EventStreamParser {
      *
      * @throws IllegalArgumentException if an event exceeds the maximum size
      */
-    void feed(Buffer chunk) {
-        byte[] bytes = chunk.getBytes();
+    public void feed(byte[] bytes) {
         int start = 0;
         for (int i = 0; i < bytes.length; i++) {
             byte b = bytes[i];
@@ -76,6 +76,8 @@ final class EventStreamParser {
         firstLine = false;
         if (text.isEmpty()) {
             endEvent();
+        } else if (text.equals(HEARTBEAT)) {
+            onEvent.accept(HEARTBEAT, "");
         } else {
             field(text);
         }

@@ -1,9 +1,8 @@
-package dev.rollcall.registry.resolver;
+package dev.rollcall.net.text;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.vertx.core.buffer.Buffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,7 +15,7 @@ class EventStreamParserTest {
 
     @Test
     void parsesEventNamesAndData() {
-        parser.feed(Buffer.buffer(": hello\n\nevent: a\nid: 7\nretry: 5\ndata: x\ndata:y\nodd\n\ndata: z\n\n"));
+        parser.feed(utf8(": hello\n\nevent: a\nid: 7\nretry: 5\ndata: x\ndata:y\nodd\n\ndata: z\n\n"));
         assertEquals(List.of("a=x\ny", "message=z"), events);
     }
 
@@ -25,20 +24,24 @@ class EventStreamParserTest {
         byte[] text =
                 "\uFEFFevent: é\r\ndata: 1\r\n\r\nevent: b\rdata: 2\r\rdata: 3\n\n".getBytes(StandardCharsets.UTF_8);
         for (byte b : text) {
-            parser.feed(Buffer.buffer(new byte[] {b}));
+            parser.feed(new byte[] {b});
         }
         assertEquals(List.of("é=1", "b=2", "message=3"), events);
     }
 
     @Test
     void ignoresEventsWithoutData() {
-        parser.feed(Buffer.buffer("event: a\n\ndata\n\n"));
+        parser.feed(utf8("event: a\n\ndata\n\n"));
         assertEquals(List.of("message="), events);
     }
 
     @Test
     void rejectsOversizedEvents() {
-        parser.feed(Buffer.buffer("data: " + "x".repeat(60) + "\n"));
-        assertThrows(IllegalArgumentException.class, () -> parser.feed(Buffer.buffer("data: " + "x".repeat(60))));
+        parser.feed(utf8("data: " + "x".repeat(60) + "\n"));
+        assertThrows(IllegalArgumentException.class, () -> parser.feed(utf8("data: " + "x".repeat(60))));
+    }
+
+    private static byte[] utf8(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
     }
 }
