@@ -97,6 +97,10 @@ final class Drills {
         Set<String> failing = endpointsAmong(List.of(app.key(), target.key()));
         host.change(app, world.any(List.of(failure, Reason.DRAINED, Reason.MAINTENANCE)), true);
         world.external.setListening(target, false);
+        // A full store elects no agent, and only members stand in for the checker.
+        if (world.membersAreAgents && world.random.nextBoolean()) {
+            world.elected().forEach(checker -> checker.kill(true));
+        }
         world.events.run(REACTION_MS);
         for (String key : failing) {
             String endpoint = key.replace(InstanceRecord.INSTANCES, InstanceRecord.ENDPOINTS);
@@ -106,6 +110,7 @@ final class Drills {
             world.occurred(Feature.DELETED_FROM_FULL_STORE);
         }
         world.store.keys.full(false);
+        world.hosts.forEach(Host::start);
         world.events.run(REACTION_MS);
     }
 }

@@ -30,6 +30,7 @@ final class Simulation {
 
     private final World world;
     private final Faults faults;
+    private final int hosts;
 
     /** @param trace the faults, calls and writes */
     record Outcome(long events, Map<Faults.Kind, Integer> faults, Set<Feature> features, List<String> trace) {}
@@ -37,10 +38,11 @@ final class Simulation {
     Simulation(long seed, Vertx vertx, Path directory) {
         world = new World(seed, vertx, directory);
         faults = new Faults(world);
+        // The first seeds are small, because each mutant runs them.
+        hosts = seed % 16 == 0 ? world.random.nextInt(11, 31) : world.random.nextInt(3, 11);
     }
 
     Outcome run() {
-        int hosts = world.random.nextInt(8) == 0 ? world.random.nextInt(11, 31) : world.random.nextInt(3, 11);
         for (int i = 0; i < hosts; i++) {
             world.hosts.add(world.newHost(i));
         }

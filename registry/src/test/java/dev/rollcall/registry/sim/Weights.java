@@ -1,6 +1,7 @@
 package dev.rollcall.registry.sim;
 
 import dev.rollcall.registry.local.OverrideChange;
+import dev.rollcall.registry.local.RequestFailedException;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;
@@ -97,7 +98,15 @@ final class Weights {
                 .onComplete(result -> {
                     world.trace("the weight " + weight + " of " + key
                             + (result.succeeded() ? " is confirmed" : ": " + result.cause()));
-                    if (result.succeeded() && event == expected.events && wasRegistered) {
+                    boolean undisturbed = event == expected.events && wasRegistered;
+                    if (undisturbed
+                            && feature == Feature.EXTERNAL_OVERRIDE
+                            && result.cause() instanceof RequestFailedException failed) {
+                        world.require(
+                                failed.kind() != RequestFailedException.Kind.CONFLICT,
+                                "a registration has overwritten the request for " + key);
+                    }
+                    if (undisturbed && result.succeeded()) {
                         expected.open.remove(weight);
                         expected.confirmed = weight;
                         expected.mayBeLost = false;
