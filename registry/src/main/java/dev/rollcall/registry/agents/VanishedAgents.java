@@ -74,11 +74,7 @@ public final class VanishedAgents {
     public void start() {
         loop.run(() -> {
             close();
-            mirror = KeyMirror.ofRange(
-                    loop,
-                    StoreSource.ofPrefix(store, AgentRecord.PREFIX),
-                    (revision, changes) -> apply(changes),
-                    Listed::new);
+            mirror = KeyMirror.ofRange(loop, StoreSource.ofPrefix(store, AgentRecord.PREFIX), this::apply, Listed::new);
             mirror.start();
         });
     }
@@ -132,7 +128,7 @@ public final class VanishedAgents {
         }
     }
 
-    private void apply(List<Change> changes) {
+    private void apply(long revision, List<Change> changes) {
         changes.forEach(runs::apply);
         sweepSoon();
     }

@@ -7,6 +7,7 @@ import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.port.CompareAndRetry;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Compare;
@@ -98,13 +99,12 @@ public final class InstanceRequests {
                         .map(instance ->
                                 new Applied(instance, local.shared().owner().drainDelayMs()));
             }
-            return send(service, id, new InstanceRequest(newId(), change, "", null, 0), writer)
-                    .compose(reply -> {
-                        Pair record = reply.record();
-                        Instance changed = InstanceRecord.decode(record.key(), record.value());
-                        requireInEffect(change, changed);
-                        return shown(service, record.modRevision()).map(new Applied(changed, reply.drainDelayMs()));
-                    });
+            return send(service, id, change, "", writer).compose(reply -> {
+                Pair record = reply.record();
+                Instance changed = InstanceRecord.decode(record.key(), record.value());
+                requireInEffect(change, changed);
+                return shown(service, record.modRevision()).map(new Applied(changed, reply.drainDelayMs()));
+            });
         });
     }
 
@@ -152,11 +152,7 @@ public final class InstanceRequests {
                 return Future.succeededFuture(InstanceRequest.toJson(own.get().checks()));
             }
             SealedText receiver = new SealedText();
-            return send(
-                            service,
-                            id,
-                            new InstanceRequest(newId(), OverrideChange.NONE, receiver.publicKey(), null, 0),
-                            writer)
+            return send(service, id, OverrideChange.NONE, receiver.publicKey(), writer)
                     .map(reply -> open(receiver, reply.record()));
         });
     }
@@ -171,23 +167,21 @@ public final class InstanceRequests {
         }
     }
 
-    private String newId() {
-        return local.shared().agent().id() + "-"
-                + Long.toHexString(loop.random().nextLong());
-    }
-
     private static RequestFailedException unknown(String name) {
         return new RequestFailedException(
                 Kind.UNKNOWN, "there is no instance " + name + ": 'rollcall instances' lists the ids");
     }
 
-    private Future<Reply> send(String service, String id, InstanceRequest request, StoreWriter writer) {
+    private Future<Reply> send(String service, String id, OverrideChange change, String publicKey, StoreWriter writer) {
         return loop.call(() -> {
             if (open >= MAX_OPEN) {
                 throw new RequestFailedException(
                         Kind.UNAVAILABLE, MAX_OPEN + " requests wait for other agents: try again");
             }
             open++;
+            String requestId = local.shared().agent().id() + "-"
+                    + Long.toHexString(loop.random().nextLong());
+            InstanceRequest request = new InstanceRequest(requestId, change, publicKey, null, 0);
             Exchange exchange = new Exchange(service, id, request, writer);
             exchange.offer();
             return exchange.result.future().andThen(ended -> {
@@ -223,24 +217,31 @@ public final class InstanceRequests {
         }
 
         void offer() {
+            new CompareAndRetry(MAX_OPEN, this::busy).run(this::readAndOffer).onFailure(cause -> {
+                if (cause instanceof KeyValueException refused && refused.isFull()) {
+                    fail(
+                            Kind.UNAVAILABLE,
+                            "the store has no space for a request to the agent of " + name + " (" + cause.getMessage()
+                                    + "): send it to that agent, or free space");
+                } else {
+                    result.tryFail(cause);
+                }
+            });
+        }
+
+        private RequestFailedException busy() {
+            return new RequestFailedException(
+                    Kind.UNAVAILABLE, name + " is busy with other requests" + unchanged() + ": try again");
+        }
+
+        private Future<Void> readAndOffer() {
             if (elapsedMs() > OWNER_TIMEOUT_MS) {
-                fail(Kind.UNAVAILABLE, name + " is busy with other requests" + unchanged() + ": try again");
-                return;
+                return Future.failedFuture(busy());
             }
-            loop.withTimeout(CALL_TIMEOUT_MS, store.txn(List.of(), List.of(new Get(key)), List.of()))
+            return loop.withTimeout(CALL_TIMEOUT_MS, store.txn(List.of(), List.of(new Get(key)), List.of()))
                     .compose(read -> read.found().isEmpty()
                             ? Future.failedFuture(unknown(name))
-                            : offer(read.found().get(0)))
-                    .onFailure(cause -> {
-                        if (cause instanceof KeyValueException refused && refused.isFull()) {
-                            fail(
-                                    Kind.UNAVAILABLE,
-                                    "the store has no space for a request to the agent of " + name + " ("
-                                            + cause.getMessage() + "): send it to that agent, or free space");
-                        } else {
-                            result.tryFail(cause);
-                        }
-                    });
+                            : offer(read.found().get(0)));
         }
 
         private Future<Void> offer(Pair record) {
@@ -250,14 +251,10 @@ public final class InstanceRequests {
                 loop.after(BUSY_RETRY_MS, this::offer);
                 return Future.succeededFuture();
             }
-            return replace(record.modRevision(), request.addTo(record.value())).map(written -> {
-                if (written.succeeded()) {
-                    awaitOwner(written.revision(), agent, record.value());
-                } else {
-                    offer();
-                }
-                return null;
-            });
+            return replace(record.modRevision(), request.addTo(record.value()))
+                    .compose(written -> CompareAndRetry.ifWritten(written.succeeded(), written.revision()))
+                    .onSuccess(revision -> awaitOwner(revision, agent, record.value()))
+                    .mapEmpty();
         }
 
         private Future<KeyValue.TxnResult> replace(long revision, String record) {

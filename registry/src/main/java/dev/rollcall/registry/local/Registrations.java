@@ -56,7 +56,7 @@ final class Registrations {
     Registrations(Registration.Shared shared, List<ServiceDefinition> configured, boolean runtimeCommands) {
         this.shared = shared;
         this.runtimeCommands = runtimeCommands;
-        requireDistinct(configured);
+        requireDistinct(configured, shared.addresses());
         configured.forEach(definition -> add(definition, Source.CONFIGURATION));
     }
 
@@ -113,15 +113,17 @@ final class Registrations {
         return all.contains(registration);
     }
 
-    private static void requireDistinct(List<ServiceDefinition> definitions) {
-        Set<String> seen = new HashSet<>();
-        for (ServiceDefinition declared : definitions) {
-            ServiceDefinition definition = declared.at(HostAddresses.UNKNOWN);
-            if (!seen.add(definition.name() + "/" + definition.id())) {
+    /** Returns definitions by the service and id that they have at these addresses, which have to be distinct. */
+    private static Map<String, ServiceDefinition> requireDistinct(List<ServiceDefinition> list, HostAddresses at) {
+        Map<String, ServiceDefinition> named = new LinkedHashMap<>();
+        for (ServiceDefinition definition : list) {
+            String name = at.nameOf(definition);
+            if (named.put(name, definition) != null) {
                 throw new InvalidServiceException("service " + definition.name() + " has two instances with id "
-                        + definition.id() + ": give one of them another id");
+                        + name.substring(name.indexOf('/') + 1) + ": give one of them another id");
             }
         }
+        return named;
     }
 
     /** Adds the services of an earlier run. Those that the configuration defines meanwhile are dropped. */
@@ -278,8 +280,7 @@ final class Registrations {
         ServiceDefinition named = definition.withCheckIds();
         if (existing == null) {
             requireAllowed(named.checks());
-            requireRoom(1, named.checks().size());
-            requireBytes(named.heapBytes());
+            requireRoom(1, named.checks().size(), named.heapBytes());
             Registration added = add(named, Source.REQUEST);
             added.modes().setRegistrationUser(user);
             startAfterDeparture(added, named.name() + "/" + id);
@@ -307,15 +308,10 @@ final class Registrations {
      */
     Reconfiguration reconfigure(List<ServiceDefinition> definitions, Consumer<Registration> deregister) {
 
-        requireDistinct(definitions);
+        // The next start does not know the addresses yet.
+        requireDistinct(definitions, new HostAddresses());
         HostAddresses addresses = shared.addresses();
-        Map<String, ServiceDefinition> wanted = new LinkedHashMap<>();
-        for (ServiceDefinition definition : definitions) {
-            if (wanted.put(addresses.nameOf(definition), definition) != null) {
-                throw new InvalidServiceException(
-                        "two services are " + addresses.nameOf(definition) + ": give one of them another id");
-            }
-        }
+        Map<String, ServiceDefinition> wanted = requireDistinct(definitions, addresses);
         List<Registration> replaced = all.stream()
                 .filter(one -> one.isConfigured() || wanted.containsKey(addresses.nameOf(one.declared())))
                 .toList();
@@ -356,12 +352,12 @@ final class Registrations {
 
     private boolean change(Registration registration, ServiceDefinition definition, String user) {
         requireAllowed(definition.checks());
-        requireRoom(
-                0, definition.checks().size() - registration.declared().checks().size());
         if (definition.equals(registration.declared())) {
             return false;
         }
-        requireBytes(definition.heapBytes() - registration.heapBytes());
+        int addedChecks =
+                definition.checks().size() - registration.declared().checks().size();
+        requireRoom(0, addedChecks, definition.heapBytes() - registration.heapBytes());
         registration.modes().setRegistrationUser(user);
         redefine(registration, definition, Source.REQUEST);
         return true;
@@ -425,13 +421,7 @@ final class Registrations {
         }
     }
 
-    private void requireBytes(long added) {
-        if (added > 0 && usedBytes.get() + added > Footprint.maxRegistrationBytes()) {
-            throw Footprint.tooManyRegistrations(usedBytes.get());
-        }
-    }
-
-    private void requireRoom(int services, int checks) {
+    private void requireRoom(int services, int checks, long bytes) {
         if (services > 0 && all.size() + leaving.size() + services > MAX_SERVICES) {
             throw new InvalidServiceException("this agent already has " + all.size()
                     + " services: deregister some, or register the service with another agent");
@@ -439,6 +429,9 @@ final class Registrations {
         if (checks > 0 && usedChecks + checks > MAX_CHECKS) {
             throw new InvalidServiceException("this agent already has " + usedChecks
                     + " health checks: remove some, or register the service with another agent");
+        }
+        if (bytes > 0 && usedBytes.get() + bytes > Footprint.maxRegistrationBytes()) {
+            throw Footprint.tooManyRegistrations(usedBytes.get());
         }
     }
 

@@ -143,7 +143,7 @@ record SavedServices(
         List<Change> after(long id) throws IOException;
     }
 
-    /** @throws InvalidServiceException if the text is damaged or has another version */
+    /** @throws InvalidServiceException if the text is damaged, or has another version */
     static SavedServices decode(String text, Changes changes) throws IOException {
         try {
             JsonReader json = new JsonReader(new JsonObject(text));
