@@ -8,7 +8,7 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
@@ -113,19 +113,17 @@ public final class Handover {
             leases.handOver(announced.id());
         }
         stopping = true;
-        return inProgress() != null;
+        return inProgress().isPresent();
     }
 
-    /** Returns what the next run has to know; null unless the agent stops with a handover. */
-    @Nullable
-    Lease inProgress() {
-        return leases.handoverLease() == 0 ? null : announced;
+    /** Returns what the next run has to know; empty unless the agent stops with a handover. */
+    Optional<Lease> inProgress() {
+        return leases.handoverLease() == 0 ? Optional.empty() : Optional.ofNullable(announced);
     }
 
     /** Moves the keys of all instances to the lease of the handover. */
     Future<?> moveInstances() {
-        Instant until =
-                Instant.ofEpochMilli(Objects.requireNonNull(inProgress()).untilMs());
+        Instant until = Instant.ofEpochMilli(inProgress().orElseThrow().untilMs());
         registrations.refreshStarted();
         return Future.join(registrations.all().stream()
                         .map(one -> one.awaitWritten(CALL_TIMEOUT_MS))
@@ -142,7 +140,7 @@ public final class Handover {
     }
 
     /** Keeps the handover of the earlier run for {@link #complete}. */
-    void restore(@Nullable Lease earlier) {
+    void restore(Lease earlier) {
         inherited = earlier;
     }
 

@@ -115,14 +115,14 @@ public final class LocalServices {
             this.file = null;
         } else {
             this.file = new SavedServicesFile(
-                    loop, saved, registrations, () -> registrations.saved(node.saved(), handover.inProgress()));
+                    loop, saved, registrations, () -> registrations.saved(node.saved(), handover));
             SavedServices earlier = file.read().startingAt(loop.currentTimeMillis());
             registrations.restore(earlier);
             node.restore(earlier.node());
-            handover.restore(earlier.handover());
+            earlier.handover().ifPresent(handover::restore);
             // After a crash, the file must not bring back what this start has replaced or used up.
             int kept = registrations.size() - options.configured().size();
-            if (earlier.handover() != null || kept < earlier.services().size()) {
+            if (earlier.handover().isPresent() || kept < earlier.services().size()) {
                 file.changed();
             }
         }

@@ -187,7 +187,7 @@ final class Registrations {
     }
 
     /** Returns what has to be kept for {@link #restore}. */
-    SavedServices saved(SavedNode host, Handover.@Nullable Lease handover) {
+    SavedServices saved(SavedNode host, Handover handover) {
         Map<String, String> maintenance = new HashMap<>(savedMaintenance);
         Map<String, SavedInstance> instances = new HashMap<>();
         for (Registration registration : all) {
@@ -202,7 +202,7 @@ final class Registrations {
                 .filter(registration -> !registration.isConfigured())
                 .map(Registration::declared)
                 .toList();
-        return new SavedServices(registered, maintenance, agentMaintenance, instances, host, handover);
+        return new SavedServices(registered, maintenance, agentMaintenance, instances, host, handover.inProgress());
     }
 
     /** Returns the part of the {@link SavedServices} for an instance, or for the one that has its id now. */

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param maintenance reason by service and id, for example {@code web/web-1}
  * @param agentMaintenance reason of the maintenance mode of the whole agent; null if it is off
  * @param instances by {@link Registration#stableName}
- * @param handover null unless the agent has stopped with a handover
+ * @param handover empty unless the agent has stopped with a handover
  */
 record SavedServices(
         List<ServiceDefinition> services,
@@ -31,8 +32,9 @@ record SavedServices(
         @Nullable String agentMaintenance,
         Map<String, SavedInstance> instances,
         SavedNode node,
-        Handover.@Nullable Lease handover) {
-    static final SavedServices NONE = new SavedServices(List.of(), Map.of(), null, Map.of(), SavedNode.NONE, null);
+        Optional<Handover.Lease> handover) {
+    static final SavedServices NONE =
+            new SavedServices(List.of(), Map.of(), null, Map.of(), SavedNode.NONE, Optional.empty());
 
     private static final int VERSION = 1;
 
@@ -97,7 +99,7 @@ record SavedServices(
 
     /** Returns the state for a start. Within the time of a handover each TTL begins again, because no service could report. */
     SavedServices startingAt(long nowMs) {
-        if (handover == null || handover.untilMs() < nowMs) {
+        if (handover.isEmpty() || handover.get().untilMs() < nowMs) {
             return this;
         }
         Map<String, SavedInstance> states = new HashMap<>(instances);
@@ -126,8 +128,8 @@ record SavedServices(
         }
         out.write(" ],\n\"maintenance\" : " + Json.encodePrettily(maintenance));
         out.write(",\n\"agentMaintenance\" : " + Json.encode(agentMaintenance));
-        if (handover != null) {
-            out.write(",\n\"handover\" : " + handover.encode());
+        if (handover.isPresent()) {
+            out.write(",\n\"handover\" : " + handover.get().encode());
         }
         if (!node.equals(SavedNode.NONE)) {
             out.write(",\n\"node\" : " + node.encode());
@@ -143,7 +145,7 @@ record SavedServices(
         List<Change> after(long id) throws IOException;
     }
 
-    /** @throws InvalidServiceException if the text is damaged, or has another version */
+    /** @throws InvalidServiceException if the text is damaged or has another version */
     static SavedServices decode(String text, Changes changes) throws IOException {
         try {
             JsonReader json = new JsonReader(new JsonObject(text));
@@ -155,13 +157,16 @@ record SavedServices(
             for (String key : json.object("instances").fieldNames()) {
                 instances.put(key, SavedInstance.decode(json.child("instances").child(key)));
             }
+            Optional<Handover.Lease> handover = json.has("handover")
+                    ? Optional.of(Handover.Lease.decode(json.child("handover")))
+                    : Optional.empty();
             return new SavedServices(
                             json.require("services").objects("services", DefinitionJson::decode),
                             json.textMap("maintenance"),
                             json.textOrNull("agentMaintenance"),
                             instances,
                             json.has("node") ? SavedNode.decode(json.child("node")) : SavedNode.NONE,
-                            json.has("handover") ? Handover.Lease.decode(json.child("handover")) : null)
+                            handover)
                     .with(changes.after(json.longNumber("id")));
         } catch (DecodeException | IllegalArgumentException malformed) {
             throw new InvalidServiceException("it is not valid: " + malformed.getMessage());

@@ -29,6 +29,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -183,7 +184,7 @@ class SavedServicesTest {
                 new SavedNode(
                         List.of(CheckDefinition.tcp("db:1").id("db").build()),
                         Map.of("c", new ReportedStatus(Status.PASSING, "fine", 8))),
-                new Handover.Lease(-5, 9));
+                Optional.of(new Handover.Lease(-5, 9)));
         for (SavedServices content : List.of(saved, SavedServices.NONE)) {
             StringWriter text = new StringWriter();
             content.encode(text, 1);
