@@ -1,0 +1,170 @@
+package dev.rollcall.agent.process.agreement;
+
+import dev.rollcall.agent.process.Callers.Who;
+import dev.rollcall.agent.process.RunningCommand;
+import dev.rollcall.net.Authority;
+import dev.rollcall.net.text.Labels;
+import dev.rollcall.registry.resolver.HealthReport;
+import dev.rollcall.registry.resolver.RegistrationOptions;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The ways to register an instance. A new one needs one row. */
+@SuppressWarnings("ImmutableEnumChecker") // the functions have no state
+enum Writer {
+    FLAGS(
+            "server",
+            When.BEFORE_START,
+            1,
+            (host, one) -> host.agent.withArguments(flags(host, one).toArray(String[]::new))),
+    SERVICES_FILE("server", When.BEFORE_START, 3, Writer::servicesFile),
+    CONSUL_FILE("consul", When.BEFORE_START, 3, Writer::consulFile),
+    RUN("cli", When.RUNNING, 1, Writer::run),
+    OWN_API(
+            "http",
+            When.RUNNING,
+            3,
+            (host, one) ->
+                    host.send("PUT /v1/services/" + one.name() + "/instances/" + one.id() + " " + entry(host, one))),
+    CONSUL_AGENT(
+            "consul",
+            When.RUNNING,
+            3,
+            (host, one) -> host.send("PUT /v1/agent/service/register " + consulDefinition(host, one))),
+    CONSUL_CATALOG("consul", When.RUNNING, 3, Writer::consulCatalog),
+    EXTERNAL("http", When.RUNNING, 3, Writer::external),
+    REGISTER("cli", When.RUNNING, 3, Writer::register),
+    /** Chooses the id itself. */
+    LIBRARY("resolver", When.RUNNING, 3, Writer::library),
+    /** Has no agent that could apply an override. */
+    RAW_RECORD("api", When.RUNNING, 3, Writer::rawRecord);
+
+    enum When {
+        BEFORE_START,
+        RUNNING
+    }
+
+    interface Action {
+        void register(Host host, Planned instance) throws IOException;
+    }
+
+    final String module;
+    final When when;
+    final int instancesPerHost;
+    final Action action;
+
+    Writer(String module, When when, int instancesPerHost, Action action) {
+        this.module = module;
+        this.when = when;
+        this.instancesPerHost = instancesPerHost;
+        this.action = action;
+    }
+
+    private static List<String> flags(Host host, Planned one) {
+        return List.of(
+                "--service=" + one.name(),
+                "--service-id=" + one.id(),
+                "--service-address=" + one.address(),
+                "--service-port=" + one.port(),
+                "--service-weight=" + one.weight(),
+                "--check=" + host.check(one));
+    }
+
+    private static JsonObject fields(Planned one) {
+        return JsonObject.of("id", one.id(), "address", one.address(), "port", one.port(), "weight", one.weight());
+    }
+
+    private static JsonObject entry(Host host, Planned one) {
+        return fields(one).put("name", one.name()).put("checks", JsonArray.of(JsonObject.of("http", host.check(one))));
+    }
+
+    private static void servicesFile(Host host, Planned one) throws IOException {
+        JsonObject file = JsonObject.of("services", JsonArray.of(entry(host, one)));
+        Files.writeString(host.directory.resolve("services/" + one.port() + ".json"), file.encode());
+    }
+
+    private static JsonObject consulFields(Planned one) {
+        return JsonObject.of("ID", one.id(), "Address", one.address(), "Port", one.port())
+                .put("Weights", JsonObject.of("Passing", one.weight() / 100, "Warning", one.warningWeight() / 100));
+    }
+
+    private static JsonObject consulDefinition(Host host, Planned one) {
+        return consulFields(one)
+                .put("Name", one.name())
+                .put("Check", JsonObject.of("HTTP", host.check(one), "Interval", "2s"));
+    }
+
+    private static void consulFile(Host host, Planned one) throws IOException {
+        JsonObject file = JsonObject.of("service", consulDefinition(host, one));
+        Files.writeString(host.directory.resolve("consul/" + one.port() + ".json"), file.encode());
+    }
+
+    /** The instances of a host share a node, whose address each of them changes. */
+    private static void consulCatalog(Host host, Planned one) {
+        JsonObject check = JsonObject.of("Name", "c" + one.port(), "ServiceID", one.id(), "Status", one.status());
+        JsonObject body = JsonObject.of("Node", "ext-" + host.agent, "Address", one.address(), "Check", check)
+                .put("Service", consulFields(one).put("Service", one.name()));
+        host.send("PUT /v1/catalog/register " + body);
+    }
+
+    private static void external(Host host, Planned one) {
+        JsonArray checks = JsonArray.of(JsonObject.of("target", host.check(one)));
+        host.send("POST /v1/external " + fields(one).put("service", one.name()).put("checks", checks));
+    }
+
+    private static void register(Host host, Planned one) {
+        host.command(
+                "register",
+                one.name(),
+                "--id=" + one.id(),
+                "--address=" + one.address(),
+                "--port=" + one.port(),
+                "--weight=" + one.weight(),
+                "--check=" + host.check(one));
+    }
+
+    private static void run(Host host, Planned one) throws IOException {
+        List<String> words = new ArrayList<>(List.of("run", host.endpoints(), "--ttl=60s"));
+        words.addAll(flags(host, one));
+        words.addAll(List.of("--", "cat"));
+        host.onClose(new RunningCommand(host.directory, words)::close);
+    }
+
+    private static void library(Host host, Planned one) {
+        HealthReport health = switch (one.status()) {
+            case "passing" -> HealthReport.passing();
+            case "warning" -> HealthReport.warning("slow");
+            default -> HealthReport.critical("down");
+        };
+        host.library.register(RegistrationOptions.of(one.name(), one.port())
+                .withAddress(one.address())
+                .withWeight(one.weight())
+                .withHealth(() -> health)
+                .withTtl(Duration.ofMinutes(1))
+                .withDrainDelay(Duration.ZERO));
+    }
+
+    private static void rawRecord(Host host, Planned one) {
+        String key = Labels.of(one.name()) + "/raw-" + one.port();
+        JsonObject record = fields(one)
+                .put("service", Labels.of(one.name()))
+                .put("id", "raw-" + one.port())
+                .put("status", one.status())
+                .put("agent", JsonObject.of("id", "other"))
+                .put("consul", JsonObject.of("name", one.name(), "id", one.id()));
+        put(host, "rollcall/instances/" + key, record);
+        if (Planned.getsTraffic(one.status())) {
+            String socket = new Authority(one.address(), one.port()).toString();
+            put(host, "rollcall/endpoints/" + key, JsonObject.of("Addr", socket, "Metadata", fields(one)));
+        }
+    }
+
+    private static void put(Host host, String key, JsonObject value) {
+        host.callers.etcd(Who.LOCAL, host.port, "kv/put", "{'key':<" + key + ">,'value':<" + value + ">}");
+    }
+}

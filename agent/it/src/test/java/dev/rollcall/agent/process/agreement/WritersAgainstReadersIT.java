@@ -1,0 +1,168 @@
+package dev.rollcall.agent.process.agreement;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.process.TestBuild;
+import dev.rollcall.agent.process.TestCluster;
+import dev.rollcall.net.text.Labels;
+import dev.rollcall.registry.fixture.Await;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Registers random instances through each {@link Writer}, and compares each {@link Reader} with the expectation, before and after
+ * overrides. Both happen at a voter and at a client agent.
+ */
+class WritersAgainstReadersIT {
+    private static final int FIRST_PORT = 1_000;
+
+    private final Random random = new Random(TestBuild.SEED);
+    private final List<String> names = Planned.names(random);
+    private final List<Case> cases = new ArrayList<>();
+
+    private record Case(Writer writer, Host host, Planned instance) {}
+
+    /** An adapter is a module of the agent that uses discovery, and that is not the server or a user of the server. */
+    @Test
+    void everyAdapterHasARow() throws IOException {
+        Set<String> adapters = new TreeSet<>();
+        for (var module : Pattern.compile("<module>(.*?)</module>")
+                .matcher(Files.readString(Path.of("../pom.xml")))
+                .results()
+                .toList()) {
+            String pom = Files.readString(Path.of("..", module.group(1), "pom.xml"));
+            if (pom.contains(">rollcall-agent-discovery<") && !pom.contains(">rollcall-agent-server<")) {
+                adapters.add(module.group(1));
+            }
+        }
+        assertTrue(adapters.remove("discovery") && !adapters.isEmpty(), "the poms name no adapter");
+        Stream.of(Writer.values()).forEach(writer -> adapters.remove(writer.module));
+        Stream.of(Reader.values()).forEach(reader -> adapters.remove(reader.module));
+        assertEquals(Set.of(), adapters, "add a row to Writer or Reader for each of these modules");
+    }
+
+    @Test
+    void allAgree(@TempDir Path directory) throws IOException {
+        AgentProcess member = AgentProcess.singleVoter("voter", directory);
+        int port = TestCluster.ports(1).get(0);
+        AgentProcess sidecar = new AgentProcess(
+                "client",
+                directory,
+                List.of(
+                        "--name=client",
+                        "--data-dir=" + directory.resolve("client"),
+                        "--join=127.0.0.1:" + member.clientPort(),
+                        "--listen-client-urls=http://127.0.0.1:" + port,
+                        "--hold-used-only=" + random.nextBoolean()));
+        try (Host voter = new Host(directory, member, member.clientPort());
+                Host client = new Host(directory, sidecar, port)) {
+            List<Host> hosts = List.of(voter, client);
+            register(hosts, Writer.When.BEFORE_START);
+            hosts.forEach(host -> host.agent.start());
+            for (Host host : hosts) {
+                Await.until(
+                        host.agent + " is ready",
+                        () -> !host.agent.alive() || host.send("GET /readyz").contains("ok"));
+                assertTrue(host.agent.alive(), host.agent::log);
+            }
+            register(hosts, Writer.When.RUNNING);
+            for (Case one : cases) {
+                Await.until(
+                        one + " is registered",
+                        () -> !labelOf(one.instance(), voter).isEmpty());
+            }
+            compare(hosts);
+
+            cases.replaceAll(one -> one.writer() == Writer.RAW_RECORD || random.nextBoolean()
+                    ? one
+                    : new Case(one.writer(), one.host(), override(one.instance(), Planned.oneOf(random, hosts))));
+            compare(hosts);
+        }
+    }
+
+    /** Names take turns, so that a writer with enough instances gets each kind of name. */
+    private void register(List<Host> hosts, Writer.When when) throws IOException {
+        for (Writer writer : Writer.values()) {
+            int first = random.nextInt(names.size());
+            for (int i = 0; writer.when == when && i < writer.instancesPerHost * hosts.size(); i++) {
+                Host host = hosts.get(i % hosts.size());
+                Planned instance = Planned.random(
+                        random, names.get((first + i) % names.size()), FIRST_PORT + cases.size(), writer);
+                cases.add(new Case(writer, host, instance));
+                writer.action.register(host, instance);
+            }
+        }
+    }
+
+    private static String labelOf(Planned instance, Host host) {
+        return Reader.objects(host.get("/v1/services/" + instance.name() + "?all=true")
+                        .getJsonArray("instances"))
+                .filter(record -> record.getInteger("port") == instance.port())
+                .map(record -> record.getString("id"))
+                .findFirst()
+                .orElse("");
+    }
+
+    private Planned override(Planned instance, Host host) {
+        String target = instance.name() + "/" + (instance.id().isEmpty() ? labelOf(instance, host) : instance.id());
+        if (random.nextInt(4) == 0) {
+            host.command("drain", target);
+            return instance.drained();
+        }
+        int weight = Planned.weight(random);
+        host.command("set", target, "--weight=" + weight);
+        return instance.overridden(weight);
+    }
+
+    private void compare(List<Host> hosts) {
+        for (Reader reader : Reader.values()) {
+            for (String name : names) {
+                List<String> expected = lines(cases.stream()
+                        .map(Case::instance)
+                        .filter(one -> one.name().equals(name) && Planned.getsTraffic(one.status()))
+                        .map(one -> reader.expressible.apply(one.expected()))
+                        .toList());
+                hosts.forEach(host -> awaitAgreement(expected, reader, host, name));
+                int turn = names.indexOf(name);
+                String spelling = (turn + TestBuild.SEED) % 2 == 0 ? name.toUpperCase(Locale.ROOT) : Labels.of(name);
+                awaitAgreement(expected, reader, hosts.get(turn % hosts.size()), spelling);
+            }
+        }
+    }
+
+    private void awaitAgreement(List<String> expected, Reader reader, Host host, String name) {
+        Awaitility.await(reader + " of " + name + " at the " + host.agent + ", seed " + TestBuild.SEED)
+                .pollInSameThread()
+                .pollDelay(Duration.ZERO)
+                .atMost(Duration.ofSeconds(60))
+                .ignoreExceptions()
+                .untilAsserted(() -> assertEquals(expected, lines(reader.action.find(host, name))));
+    }
+
+    /** Describes endpoints with their writers, and without the ids that a writer has chosen itself. */
+    private List<String> lines(List<Seen> endpoints) {
+        return endpoints.stream()
+                .map(seen -> {
+                    Case origin = cases.get(seen.port() - FIRST_PORT);
+                    return "\n" + origin.writer() + " at the " + origin.host().agent + ": "
+                            + (origin.instance().id().isEmpty() ? seen.withoutId() : seen);
+                })
+                .sorted()
+                .toList();
+    }
+}
