@@ -197,16 +197,23 @@ public final class ExternalRegistrar {
         }
 
         private Future<Void> publishNode(ExternalNodes.Stored before) {
-            // Such a request may name an agent, which needs no record.
-            boolean onlyService = request.keepNode()
-                    && request.nodeChecks().isEmpty()
-                    && request.node().address().isEmpty();
-            Future<Void> written = onlyService ? Future.succeededFuture() : writeNode();
-            return written.recover(ExternalRegistrar::unlessRefused)
+            return needsRecord(before)
+                    .compose(needed -> needed ? writeNode() : Future.succeededFuture())
+                    .recover(ExternalRegistrar::unlessRefused)
                     .compose(done -> nodes.find(name))
                     .compose(after -> after.equals(before)
                             ? Future.succeededFuture()
                             : nodes.copyToServices(name, permit::writer));
+        }
+
+        /** A request that keeps its node may name an agent, which needs no record. */
+        private Future<Boolean> needsRecord(ExternalNodes.Stored before) {
+            boolean changes = !request.keepNode() || !request.nodeChecks().isEmpty();
+            return changes
+                            || before.node().isPresent()
+                            || request.node().address().isEmpty()
+                    ? Future.succeededFuture(changes)
+                    : listed.read().map(all -> !all.byName().containsKey(name));
         }
 
         /** A node that gets the id of another one replaces it. As in Consul, the services of the former name are removed. */

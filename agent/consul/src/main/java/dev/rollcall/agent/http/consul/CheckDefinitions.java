@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /** Provides the field {@code Definition} of the checks of external services. Targets are only for owners, so records lack them. */
 final class CheckDefinitions {
     private static final int MAX_READS = 32;
-    private static final int MAX_CHARACTERS = 128 << 10;
+    private static final int MAX_CHARACTERS = 256 << 10;
 
     private final Semaphore reads = new Semaphore(MAX_READS);
     private final ExternalServices external;
@@ -45,6 +45,14 @@ final class CheckDefinitions {
 
     static String key(String service, String id, String check) {
         return service + "/" + id + "/" + check;
+    }
+
+    /** A client agent passes queries over all services on with its own credentials, so these do not tell who asks. */
+    void read(RoutingContext context, CatalogView all, Consumer<Map<String, String>> respond) {
+        read(
+                context,
+                gate.isAuthenticationEnabled() ? List.of() : all.services().services(),
+                respond);
     }
 
     /** Passes on the definitions by {@link #key}. It leaves out what the caller may not see, and what cannot be read. */

@@ -32,25 +32,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The routes of {@code /v1/catalog} and {@code /v1/health} that list nodes, or services and checks by node. */
-final class NodeRoutes {
+record NodeRoutes(Catalog catalog, CatalogViews views, TableQueries queries, CheckDefinitions definitions) {
     private static final Elements<ServiceEntry> SERVICES = new Elements<>(Schema.SERVICES, ServiceEntry::serviceJson);
     private static final Elements<Node> NODES = new Elements<>(Schema.NODES, Node::json);
     private static final Elements<Check> CHECKS = new Elements<>(Schema.CHECKS, Check::json);
 
     /** Memory of a node with its name and address in a map. */
     private static final int NODE_BYTES = 200;
-
-    private final Catalog catalog;
-    private final CatalogViews views;
-    private final TableQueries queries;
-    private final CheckDefinitions definitions;
-
-    NodeRoutes(Catalog catalog, CatalogViews views, TableQueries queries, CheckDefinitions definitions) {
-        this.definitions = definitions;
-        this.catalog = catalog;
-        this.views = views;
-        this.queries = queries;
-    }
 
     void nodes(RoutingContext context) {
         Predicate<Node> selected = Node.withMeta(context);
@@ -138,7 +126,7 @@ final class NodeRoutes {
                 send(context, CHECKS, Stream.empty());
                 return;
             }
-            definitions.read(context, view.services().services(), read -> {
+            definitions.read(context, view, read -> {
                 Stream<Check> ofServices = checks(view.entries(isOn(node.name())), read);
                 send(context, CHECKS, Stream.concat(node.checks().stream(), ofServices));
             });
@@ -163,7 +151,7 @@ final class NodeRoutes {
         queries.await(context, views.topic(context), view -> {
             Function<List<ServiceView>, CatalogView> pages = view.pages();
             if (pages == null) {
-                definitions.read(context, view.services().services(), read -> {
+                definitions.read(context, view, read -> {
                     Object state = read.isEmpty() ? view : read;
                     queries.list(context, state, elements, () -> content.apply(view, read));
                 });

@@ -195,6 +195,22 @@ class ClaimsIT {
         }
     }
 
+    @Test
+    void onlyOwnersReadTheTargetOfAnExternalCheck() {
+        ok(
+                db,
+                "PUT /v1/catalog/register {'Node':'probed','Address':'127.0.0.56','Service':{'Service':'db-probed'},"
+                        + "'Check':{'Name':'up','Definition':{'HTTP':'http://127.0.0.56:1/hidden','Interval':'1h'}}}");
+        for (String path : List.of("service/db-probed", "checks/db-probed")) {
+            await("/v1/health/" + path, "db-probed");
+            assertTrue(ok(db, "GET /v1/health/" + path).contains("/hidden"), path);
+            assertFalse(ok(ads, "GET /v1/health/" + path).contains("/hidden"), path);
+        }
+        // A client agent may have sent this for any caller.
+        assertFalse(ok(root, "GET /v1/health/state/any").contains("/hidden"));
+        ok(db, "PUT /v1/catalog/deregister {'Node':'probed'}");
+    }
+
     private void claimCheck(String node, String id, String status) {
         ok(
                 ads,
