@@ -165,7 +165,7 @@ public final class NodeList {
         Nodes build() {
             NavigableMap<String, Host> byName = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
             Map<String, Host> withoutAgent = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-            external.hosts.addTo(withoutAgent, loop.currentTimeMillis());
+            external.hosts.addTo(withoutAgent, loop.currentTimeMillis(), name -> false);
             for (Server server : servers) {
                 Agent agent = server.responds() ? Agent.ALIVE : Agent.VANISHED;
                 Host member = new Host(server.name(), server.address(), agent, NodeState.NONE, 0);

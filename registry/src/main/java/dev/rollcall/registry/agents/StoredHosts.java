@@ -84,12 +84,7 @@ final class StoredHosts {
         return runs.budget().hasSpaceAgain();
     }
 
-    /** Adds the hosts whose name is not taken, without agents that have vanished long ago. */
-    void addTo(Map<String, Host> byName, long nowMs) {
-        addTo(byName, nowMs, name -> false);
-    }
-
-    /** @param reserved selects the names for which the record of a service's user does not count */
+    /** Adds the hosts whose name is not taken, without agents that have vanished long ago. A service's user gets no reserved name. */
     void addTo(Map<String, Host> byName, long nowMs, Predicate<String> reserved) {
         Map<String, Run<Claim>> best = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         runs.listed(nowMs)

@@ -189,13 +189,8 @@ public class ExternalChecker {
             if (published == null || published != needed) {
                 published = needed;
                 String key = ExternalServices.LIMIT_KEY;
-                write(
-                                List.of(),
-                                List.of(
-                                        needed
-                                                ? new KeyValue.Put(key, Long.toString(maxBytes), 0)
-                                                : new KeyValue.Delete(key)))
-                        .onFailure(cause -> loop.run(() -> published = null));
+                Op change = needed ? new KeyValue.Put(key, Long.toString(maxBytes), 0) : new KeyValue.Delete(key);
+                write(List.of(), List.of(change)).onFailure(cause -> loop.run(() -> published = null));
             }
         }
 

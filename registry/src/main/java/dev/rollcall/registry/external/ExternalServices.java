@@ -180,17 +180,14 @@ public class ExternalServices {
     /** Like {@link #register}, for a definition that exists. */
     public Future<Instance> change(
             String service, String id, UnaryOperator<ExternalService> change, StoreWriter writer) {
-        return register(
-                service,
-                id,
-                earlier -> {
-                    if (earlier == null) {
-                        throw new RequestFailedException(
-                                Kind.UNAVAILABLE, service + "/" + id + " has just been deregistered: try again");
-                    }
-                    return change.apply(earlier);
-                },
-                writer);
+        Function<@Nullable ExternalService, ExternalService> define = earlier -> {
+            if (earlier == null) {
+                throw new RequestFailedException(
+                        Kind.UNAVAILABLE, service + "/" + id + " has just been deregistered: try again");
+            }
+            return change.apply(earlier);
+        };
+        return register(service, id, define, writer);
     }
 
     private Future<Instance> register(
@@ -400,14 +397,12 @@ public class ExternalServices {
 
     /** A full store accepts only deletions, so an instance leaves it without its last status. */
     private Future<Long> writeOrDelete(Stored stored, List<Op> writes, StoreWriter writer) {
+        List<Op> deletions = writes.stream()
+                .map(op -> op instanceof Put put ? new Delete(put.key()) : op)
+                .toList();
         return write(stored, writes, writer)
                 .recover(cause -> cause instanceof KeyValueException refused && refused.isFull()
-                        ? write(
-                                stored,
-                                writes.stream()
-                                        .map(op -> op instanceof Put put ? new Delete(put.key()) : op)
-                                        .toList(),
-                                writer)
+                        ? write(stored, deletions, writer)
                         : Future.failedFuture(cause));
     }
 

@@ -48,7 +48,7 @@ class StoredHostsTest {
 
     private Map<String, Host> byName() {
         Map<String, Host> byName = new TreeMap<>();
-        hosts.addTo(byName, 0);
+        hosts.addTo(byName, 0, name -> false);
         return byName;
     }
 

@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -28,38 +28,21 @@ record SessionRequest(
     /** Numbers below it are seconds, others nanoseconds. */
     private static final long MIN_NANOS = 1_000;
 
-    /** In lower case. The id and the indexes are those of a session that the client has read. */
-    private static final Set<String> FIELDS = Set.of(
-            "name",
-            "node",
-            "ttl",
-            "behavior",
-            "lockdelay",
-            "checks",
-            "nodechecks",
-            "servicechecks",
-            "namespace",
-            "partition",
-            "id",
-            "createindex",
-            "modifyindex");
-
     private static final int MAX_TEXT = 512;
     private static final int MAX_CHECKS = 64;
 
     /**
-     * Parses the body of a request. Field names are case-insensitive.
+     * Parses the body of a request. Field names are case-insensitive. Each field is removed as it is read.
      *
      * @param node name of this agent
      */
     static SessionRequest parse(JsonObject body, String id, String node, Consumer<String> warnings) {
-        Map<String, Object> fields = new TreeMap<>();
+        Map<String, Object> fields = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         body.forEach(field -> {
             if (field.getValue() != null) {
                 fields.put(field.getKey().toLowerCase(Locale.ROOT), field.getValue());
             }
         });
-        warnOfIgnored(fields, text -> warnings.accept("session/create: " + text));
         String behavior = text(fields, "Behavior", "release");
         if (!behavior.equals("release") && !behavior.equals("delete")) {
             throw invalid("Behavior", "release or delete");
@@ -69,7 +52,7 @@ record SessionRequest(
         if (!ttl.isZero() && (ttl.compareTo(MIN_TTL) < 0 || ttl.compareTo(MAX_TTL) > 0)) {
             throw invalid("TTL", "10s to 24h");
         }
-        Duration lockDelay = lockDelay(fields.get("lockdelay"));
+        Duration lockDelay = lockDelay(fields.remove("lockdelay"));
         // The old field adds to the default of NodeChecks. Only an empty list removes it.
         JsonArray checks = checks(fields, "Checks");
         JsonArray nodeChecks = checks(fields, "NodeChecks");
@@ -88,22 +71,22 @@ record SessionRequest(
         if (checks != null && !checks.isEmpty()) {
             definition.put("Checks", checks);
         }
+        warnOfIgnored(fields, definition, text -> warnings.accept("session/create: " + text));
         return new SessionRequest(definition, lockDelay, ttl.isZero() ? null : ttl);
     }
 
     /** Consul accepts unknown fields in sessions, so clients that send some must keep working. */
-    private static void warnOfIgnored(Map<String, Object> fields, Consumer<String> warnings) {
+    private static void warnOfIgnored(Map<String, Object> fields, JsonObject definition, Consumer<String> warnings) {
         for (String scope : List.of("Namespace", "Partition")) {
-            if (!List.<Object>of("", "default").contains(fields.getOrDefault(scope.toLowerCase(Locale.ROOT), ""))) {
+            if (!List.<Object>of("", "default").contains(Objects.requireNonNullElse(fields.remove(scope), ""))) {
                 warnings.accept(scope + " is not supported: use default, or leave it out");
             }
         }
-        fields.keySet().stream()
-                .filter(name -> !FIELDS.contains(name))
-                .findFirst()
-                .ifPresent(name -> warnings.accept("unknown field " + name));
-        for (String name : List.of("checks", "nodechecks", "servicechecks")) {
-            if (fields.get(name) instanceof JsonArray checks
+        // Fields of a session that the client has read.
+        List.of("ID", "CreateIndex", "ModifyIndex").forEach(fields::remove);
+        fields.keySet().stream().findFirst().ifPresent(name -> warnings.accept("unknown field " + name));
+        for (String name : List.of("Checks", "NodeChecks", "ServiceChecks")) {
+            if (definition.getValue(name) instanceof JsonArray checks
                     && checks.stream().anyMatch(check -> Session.checkId(check).isEmpty())) {
                 warnings.accept("a check has no id");
             }
@@ -111,7 +94,7 @@ record SessionRequest(
     }
 
     private static String text(Map<String, Object> fields, String name, String absent) {
-        Object value = fields.getOrDefault(name.toLowerCase(Locale.ROOT), "");
+        Object value = Objects.requireNonNullElse(fields.remove(name), "");
         if (!(value instanceof String text) || text.length() > MAX_TEXT) {
             throw invalid(name, "a text of at most " + MAX_TEXT + " characters");
         }
@@ -145,7 +128,7 @@ record SessionRequest(
 
     /** Returns a list of checks; null if the field is absent. */
     private static @Nullable JsonArray checks(Map<String, Object> fields, String name) {
-        Object value = fields.get(name.toLowerCase(Locale.ROOT));
+        Object value = fields.remove(name);
         if (value == null) {
             return null;
         }

@@ -3,6 +3,8 @@ package dev.rollcall.agent.consul;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.client.RangePages;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.LeaseGrantResponse;
 import dev.rollcall.storage.api.PutRequest;
@@ -13,6 +15,7 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -122,6 +125,22 @@ public final class Sessions {
             List<KeyValue> pairs = response.getKvsList();
             return new Found(response.getHeader().getRevision(), pairs.isEmpty() ? null : Session.decode(pairs.get(0)));
         });
+    }
+
+    /** Lists the sessions of a node; all if that is null. */
+    public ListSource list(@Nullable String ofNode, boolean stale) {
+        return new ListSource(new RangePages(client, KeyRange.prefix(StoreKeys.SESSIONS), false, stale)) {
+            @Override
+            public Future<List<?>> next() {
+                return pages.next()
+                        .map(page -> page.stream()
+                                .map(Session::decode)
+                                .filter(Objects::nonNull)
+                                .filter(session -> ofNode == null || session.isOf(ofNode))
+                                .map(Session::toJson)
+                                .toList());
+            }
+        };
     }
 
     /** @param session null if there is none with this id */

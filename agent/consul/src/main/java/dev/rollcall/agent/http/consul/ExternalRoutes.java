@@ -2,6 +2,7 @@ package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.agent.access.Permit;
 import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.consul.common.JsonBody;
 import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.agent.registration.ExternalRegistrar;
@@ -27,22 +28,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /** The routes that change the catalog directly: nodes and services without an agent, and the removal of a vanished agent. */
-final class ExternalRoutes {
+record ExternalRoutes(
+        ExternalRegistrar external, Registrar registrar, Lookup table, NodeList listed, String datacenter) {
     private static final String TAGS_REASON = "set with catalog/register";
-
-    private final ExternalRegistrar external;
-    private final Registrar registrar;
-    private final Lookup table;
-    private final NodeList listed;
-    private final String datacenter;
-
-    ExternalRoutes(ExternalRegistrar external, Registrar registrar, Lookup table, NodeList listed, String datacenter) {
-        this.external = external;
-        this.registrar = registrar;
-        this.table = table;
-        this.listed = listed;
-        this.datacenter = datacenter;
-    }
 
     void register(RoutingContext context) {
         JsonBody fields = body(context);
@@ -136,10 +124,6 @@ final class ExternalRoutes {
     }
 
     private static void respond(RoutingContext context, Future<?> change) {
-        change.onComplete(
-                done -> context.response()
-                        .putHeader("Content-Type", "application/json")
-                        .end("true"),
-                context::fail);
+        change.onComplete(done -> ConsulResponse.json(context, true), context::fail);
     }
 }

@@ -123,7 +123,7 @@ public final class KvRoutes {
                 blockingQueries, watches, backend, () -> table.isOutdated() ? Math.max(1, table.ageMs()) : 0);
         return new Handlers(
                 new KeyHandlers(client, gate::isAuthenticationEnabled, sessions, queries, memory),
-                new SessionHandlers(client, sessions, queries, memory),
+                new SessionHandlers(sessions, queries, memory),
                 new TxnHandler(
                         new Transactions(client, gate::isAuthenticationEnabled, sessions),
                         gate,

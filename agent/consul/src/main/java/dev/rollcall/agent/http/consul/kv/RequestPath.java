@@ -1,9 +1,11 @@
 package dev.rollcall.agent.http.consul.kv;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.http.body.RejectedException;
 import io.vertx.ext.web.RoutingContext;
-import java.io.ByteArrayOutputStream;
+import java.net.URLDecoder;
 
 /**
  * The end of a request path as bytes, percent-decoded once. The router's own path parameters are not usable for keys: they are
@@ -26,26 +28,12 @@ final class RequestPath {
             // The router matches the normalized path, for example of /v1/x/../kv/a.
             throw new RejectedException(400, "the path must begin with " + prefix);
         }
-        return decode(path, prefix.length());
-    }
-
-    private static ByteString decode(String path, int from) {
-        ByteArrayOutputStream out = new ByteArrayOutputStream(path.length() - from);
-        for (int i = from; i < path.length(); i++) {
-            char c = path.charAt(i);
-            if (c != '%') {
-                // Bytes above 127, which a URL should escape, arrive as characters with the same number.
-                out.write(c);
-                continue;
-            }
-            int high = i + 2 < path.length() ? Character.digit(path.charAt(i + 1), 16) : -1;
-            int low = high < 0 ? -1 : Character.digit(path.charAt(i + 2), 16);
-            if (low < 0) {
-                throw new RejectedException(400, "the URL is malformed: % must be followed by two hexadecimal digits");
-            }
-            out.write(high << 4 | low);
-            i += 2;
+        try {
+            // Bytes above 127, which a URL should escape, arrive as characters with the same number.
+            String escaped = path.substring(prefix.length()).replace("+", "%2B");
+            return ByteString.copyFrom(URLDecoder.decode(escaped, ISO_8859_1), ISO_8859_1);
+        } catch (IllegalArgumentException malformed) {
+            throw new RejectedException(400, "the URL is malformed: % must be followed by two hexadecimal digits");
         }
-        return ByteString.copyFrom(out.toByteArray());
     }
 }

@@ -1,10 +1,8 @@
 package dev.rollcall.agent.http.consul.kv;
 
 import dev.rollcall.agent.access.ToleratedRequests;
-import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.consul.Session;
-import dev.rollcall.agent.consul.SessionList;
 import dev.rollcall.agent.consul.Sessions;
 import dev.rollcall.agent.consul.StoreKeys;
 import dev.rollcall.agent.http.body.BodyMemory;
@@ -26,14 +24,12 @@ import org.jspecify.annotations.Nullable;
 final class SessionHandlers {
     private static final String PATH = "/v1/session/";
 
-    private final EtcdClient client;
     private final Sessions sessions;
     private final QueryRunner queries;
     private final BodyMemory memory;
     private final BodyReader bodies;
 
-    SessionHandlers(EtcdClient client, Sessions sessions, QueryRunner queries, BodyMemory memory) {
-        this.client = client;
+    SessionHandlers(Sessions sessions, QueryRunner queries, BodyMemory memory) {
         this.sessions = sessions;
         this.queries = queries;
         this.memory = memory;
@@ -100,7 +96,7 @@ final class SessionHandlers {
         queries.run(
                 context,
                 List.of(KeyRange.prefix(StoreKeys.SESSIONS)),
-                mode -> StoreList.send(context, mode, new SessionList(client, node, mode.stale()), memory, true));
+                mode -> StoreList.send(context, mode, sessions.list(node, mode.stale()), memory, true));
     }
 
     private static String name(RoutingContext context, String path, String missing) {
