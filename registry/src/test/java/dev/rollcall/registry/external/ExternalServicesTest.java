@@ -143,6 +143,23 @@ class ExternalServicesTest {
     }
 
     @Test
+    void changedRegistrationKeepsAnOpenRequest() throws IOException {
+        Agent checker = elect("checker");
+        Agent other = cluster.start("other");
+        register(other, tagged("db", "d1", 0));
+        probesFind(Outcome.PASS);
+        checker.pause();
+        InstanceOverride drain = InstanceOverride.drain(new InstanceOverride.Origin("", "", "", cluster.now(), null));
+        Future<Instance> request =
+                other.requests.override("db", "d1", new OverrideChange(drain, Set.of(), "", ""), cluster.writer);
+        cluster.advance(ofSeconds(1));
+        register(other, tagged("db", "d1", 1));
+        checker.resume();
+        assertEquals(Status.DRAINING, other.get(any -> request).status());
+        assertEquals(List.of("t0"), cluster.stored("db", "d1").tags());
+    }
+
+    @Test
     void fixedStatusChangesWithTheDefinitionOnly() throws IOException {
         Agent checker = elect("checker");
         for (Status status : List.of(Status.CRITICAL, Status.PASSING, Status.WARNING)) {

@@ -106,6 +106,12 @@ class ConsulNodesIT {
             assertTrue(dig(agent, "node.dc1.consul").contains("NOERROR"));
         }
 
+        ok(0, "PUT /v1/agent/service/register {'Name':'consul','ID':'own','Address':'127.0.0.7'}");
+        Await.until(
+                "DNS has the member and the service",
+                () -> dig(0, "+short", "consul.service.consul").lines().count() == 2);
+        ok(0, "PUT /v1/agent/service/deregister/own");
+
         ok(1, "PUT /v1/agent/service/register {'Name':'web','Port':80}");
         ok(1, "PUT /v1/agent/check/register {'Name':'disk','TTL':'1h'}");
         ok(1, "PUT /v1/agent/check/register {'Name':'memory','TTL':'1h'}");

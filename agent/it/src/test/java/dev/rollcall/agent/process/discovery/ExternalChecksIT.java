@@ -1,5 +1,6 @@
 package dev.rollcall.agent.process.discovery;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.process.AgentProcess;
@@ -16,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -115,6 +117,59 @@ class ExternalChecksIT {
 
         alarm("DEACTIVATE");
         Await.until("the record is back", () -> values("rollcall/instances/db/").contains("critical"));
+    }
+
+    @Test
+    void twoPortsOfALongHostNameAreTwoInstancesThatKeepTheirIds() {
+        String register = "POST /v1/external {'service':'db','address':'" + "h".repeat(63) + "','port':";
+        String first = new JsonObject(send(register + "5432}")).getString("id");
+        String second = new JsonObject(send(register + "6432}")).getString("id");
+        assertEquals("db-" + "h".repeat(60), first);
+        assertEquals(
+                2,
+                new JsonObject(send("GET /v1/external"))
+                        .getJsonArray("instances")
+                        .size());
+        send("DELETE /v1/external/db/" + first);
+        assertEquals(second, new JsonObject(send(register + "6432}")).getString("id"));
+    }
+
+    @Test
+    void overridesAndChangedRegistrationsAtTheSameTimeBothApply() {
+        String register = "POST /v1/external {'service':'db','id':'d1','address':'127.0.0.9','port':";
+        send(register + "1}");
+        Await.until(
+                "the voter checks", () -> !values("rollcall/history-recorder").isEmpty());
+        for (int round = 2; round < 20; round++) {
+            String override = "POST /v1/services/db/instances/d1/override {'weight':" + round + "}";
+            CompletableFuture<String> response = CompletableFuture.supplyAsync(() -> send(override));
+            send(register + (100 + round) + "}");
+            send(register + round + "}");
+            assertEquals(round, new JsonObject(response.join()).getInteger("weight"), response.join());
+            JsonObject stored = new JsonObject(values("rollcall/instances/db/"));
+            assertEquals(List.of(round, round), List.of(stored.getValue("port"), stored.getValue("weight")));
+        }
+    }
+
+    @Test
+    void probesContinueAfterAWriteBackInTheCatalog() throws IOException {
+        try (ServerSocket db = new ServerSocket(0, 1_000, InetAddress.getByName("127.0.0.9"))) {
+            send(
+                    "POST /v1/external {'service':'db','id':'Main_1','address':'127.0.0.9','port':1,'checks':[{'interval':'100ms','target':'tcp://:"
+                            + db.getLocalPort() + "'}]}");
+            awaitEndpoints(1);
+            JsonObject entry = new JsonArray(send("GET /v1/health/service/db").replace("'", "")).getJsonObject(0);
+            entry.getJsonObject("Service").getJsonArray("Tags").add("new");
+            assertEquals(
+                    "true",
+                    send("PUT /v1/catalog/register "
+                            + entry.put("Node", "external").put("Address", "127.0.0.9")));
+            awaitEndpoints(1);
+        }
+        awaitEndpoints(0);
+        assertTrue(send("GET /v1/external").contains("Main_1"));
+        send("DELETE /v1/external/DB/Main_1");
+        assertEquals("", values("rollcall/external/"));
     }
 
     private void alarm(String action) {
