@@ -470,10 +470,6 @@ public final class LocalServices {
         });
     }
 
-    private Future<Void> closeFile() {
-        return file == null ? Future.succeededFuture() : file.close();
-    }
-
     private Future<Void> changeModes(String service, String id, Predicate<InstanceModes> change) {
         return loop.call(
                 () -> saveIf(change.test(registrations.require(service, id).modes()), service, id, false));
@@ -509,13 +505,10 @@ public final class LocalServices {
 
     /** @param changed whether to record a change of any content first */
     private Future<Void> saveOrWarn(boolean changed) {
-        if (file == null) {
-            return Future.succeededFuture();
-        }
-        if (changed) {
+        if (changed && file != null) {
             file.changed();
         }
-        return file.saveOrWarn();
+        return file == null ? Future.succeededFuture() : file.saveOrWarn();
     }
 
     /** Returns the faults that prevent health checks from running. */
@@ -589,7 +582,7 @@ public final class LocalServices {
                         registrations.all().stream().map(Registration::stop).toList()))
                 .eventually(node::stop)
                 .eventually(shared.probes()::close)
-                .eventually(this::closeFile)
+                .eventually(() -> file == null ? Future.succeededFuture() : file.close())
                 .<Void>mapEmpty()
                 .otherwiseEmpty());
     }

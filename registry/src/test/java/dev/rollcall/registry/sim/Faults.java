@@ -12,6 +12,9 @@ import java.util.function.Consumer;
 /** Injects faults and calls of applications. Each seed has its own mix of them, in which some kinds are missing. */
 final class Faults {
     private static final int MAX_OTHER_WRITES = 100;
+    /** The time for which a restore stops the store. */
+    private static final long RESTORE_MS = 2_000;
+
     private static final List<String> JUNK = List.of(
             "",
             "junk",
@@ -50,6 +53,7 @@ final class Faults {
 
     private final Map<Kind, Integer> injected = new EnumMap<>(Kind.class);
     private final long meanIntervalMs;
+    private boolean restoring;
     private boolean stopped;
 
     Faults(World world) {
@@ -161,7 +165,7 @@ final class Faults {
                 world.trace("the store is down");
                 store.setDown(true);
                 repairLater(() -> {
-                    store.setDown(false);
+                    store.setDown(restoring);
                     store.observe();
                 });
             }
@@ -172,21 +176,10 @@ final class Faults {
             }
             case COMPACT -> store.keys.compact();
             case RESTORE -> {
-                long before = store.keys.revision();
                 if (!store.isDown()) {
-                    store.restore(world.any(backups));
-                    world.weights.storeRestored();
-                    // The store was stopped. No agent reaches the new one while its watches of the old one seem open.
-                    world.hosts.stream()
-                            .map(host -> host.agent)
-                            .filter(Objects::nonNull)
-                            .forEach(agent -> agent.link.endSilence());
-                    // Other clients write as well, so that the revision may soon be above the previous one.
-                    long lost = Math.max(1, Math.min(before - store.keys.revision(), MAX_OTHER_WRITES));
-                    for (long writes = world.random.nextLong(2 * lost); writes > 0; writes--) {
-                        store.keys.put("other", "");
-                    }
-                    world.trace("the store is restored; its revision was " + before + ", is " + store.keys.revision());
+                    store.setDown(true);
+                    restoring = true;
+                    world.events.after(RESTORE_MS, this::restore);
                 }
             }
             case JUNK_RECORD, DELETE_RECORD -> {
@@ -203,6 +196,27 @@ final class Faults {
                 }
             }
         }
+        store.observe();
+    }
+
+    private void restore() {
+        SimulatedStore store = world.store;
+        restoring = false;
+        store.setDown(false);
+        if (stopped) {
+            return;
+        }
+        long before = store.keys.revision();
+        store.restore(world.any(backups));
+        world.weights.storeRestored();
+        // The store was stopped. No agent reaches the new one while its watches of the old one seem open.
+        world.hosts.stream().map(host -> host.agent).filter(Objects::nonNull).forEach(agent -> agent.link.endSilence());
+        // Other clients write as well, so that the revision may soon be above the previous one.
+        long lost = Math.max(1, Math.min(before - store.keys.revision(), MAX_OTHER_WRITES));
+        for (long writes = world.random.nextLong(2 * lost); writes > 0; writes--) {
+            store.keys.put("other", "");
+        }
+        world.trace("the store is restored; its revision was " + before + ", is " + store.keys.revision());
         store.observe();
     }
 

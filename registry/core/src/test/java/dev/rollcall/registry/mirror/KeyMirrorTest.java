@@ -82,6 +82,20 @@ class KeyMirrorTest {
     }
 
     @Test
+    void partNoticesRestoreDuringAPauseBetweenListAndWatch() {
+        Runnable backup = store.backup();
+        store.put("k/a", "lost");
+        KeyMirror.ofPart(loop, StoreSource.ofPrefix(store, "k/"), content, content::load)
+                .start();
+        loop.nowMs += 3_000;
+        store.restore(backup);
+        store.put("k/b", "new");
+        store.put("k/c", "later");
+        loop.pass(1_000);
+        assertEquals(Map.of("k/b", "new", "k/c", "later"), content.values);
+    }
+
+    @Test
     void noticesRestoreAfterEmptyValue() {
         Runnable backup = store.backup();
         store.put("k/a", "lost");

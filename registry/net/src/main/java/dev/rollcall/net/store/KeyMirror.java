@@ -39,6 +39,9 @@ public final class KeyMirror<C> {
     /** Time between two searches for missed changes, for each key of the range: the store visits 50 keys a second. */
     private static final long AUDIT_MS_PER_KEY = 20;
 
+    /** No store is stopped, restored and started within this time between a read and its watch. */
+    private static final long MIN_RESTORE_MS = 2_000;
+
     private static final int COMPARED_KEYS = 128;
     private static final int COMPARED_KEYS_OF_PART = 4;
     /** Limit of the changes that wait for the comparison. */
@@ -381,7 +384,7 @@ public final class KeyMirror<C> {
         });
         watch = opened;
         await(opened.opened(), none -> {
-            if (audited) {
+            if (audited && (mode != Mode.PART || ageMs() < MIN_RESTORE_MS)) {
                 opened(storeId);
             } else {
                 probing = mode == Mode.PART;
