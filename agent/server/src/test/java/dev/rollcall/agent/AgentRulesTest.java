@@ -167,6 +167,7 @@ class AgentRulesTest {
             .resideInAnyPackage(
                     AGENT + "catalog.filter..",
                     "dev.rollcall.registry.model..",
+                    "dev.rollcall.net.text..",
                     "com.google.re2j..",
                     "java.lang..",
                     "java.util..",

@@ -70,8 +70,8 @@ class AccessTableIT {
                         "--users=foreign,reader,owner,root",
                         "--directory=" + certificates);
         Path password = Files.writeString(directory.resolve("agents.password"), "agents");
-        List<String> common = new ArrayList<>(List.of(
-                "--agent-user=agents", "--agent-password-file=" + password, "--drain-delay=0s", "--bcrypt-cost=4"));
+        List<String> common = new ArrayList<>(
+                List.of("--agent-user=agents", "--agent-password-file=" + password, "--drain-delay=0s"));
         if (tls) {
             common.add("--certs-dir=" + certificates);
         }
@@ -82,6 +82,7 @@ class AccessTableIT {
                         common,
                         callers.listenUrls(voter),
                         restricted,
+                        "--bcrypt-cost=4",
                         "--initial-cluster=n1=" + callers.url("127.0.0.1", ports.get(4)));
                 AgentProcess all = start("all", common, callers.listenUrls(ports.get(1)), restricted, join);
                 AgentProcess used =
