@@ -92,6 +92,7 @@ record ServiceEntry(Instance instance, Attributes attributes, Node node, long in
 
     /** The service alone. */
     JsonObject serviceJson() {
+        boolean isNative = attributes.flag(Attributes.CONNECT_NATIVE);
         JsonObject service = new JsonObject()
                 .put("ID", id())
                 .put("Service", name())
@@ -103,7 +104,7 @@ record ServiceEntry(Instance instance, Attributes attributes, Node node, long in
                 .put("Weights", weights())
                 .put("EnableTagOverride", attributes.flag(Attributes.ENABLE_TAG_OVERRIDE))
                 .put("Proxy", proxy())
-                .put("Connect", connect())
+                .put("Connect", isNative ? JsonObject.of("Native", true) : new JsonObject())
                 .put("PeerName", "")
                 .put("CreateIndex", index)
                 .put("ModifyIndex", index);
@@ -128,10 +129,6 @@ record ServiceEntry(Instance instance, Attributes attributes, Node node, long in
         json.put("NodeMeta", json.remove("Meta")).put("ServiceKind", "").put("ServiceSocketPath", "");
         service.forEach(field -> json.put("Service" + field.getKey(), field.getValue()));
         return json;
-    }
-
-    private JsonObject connect() {
-        return attributes.flag(Attributes.CONNECT_NATIVE) ? JsonObject.of("Native", true) : new JsonObject();
     }
 
     /** Copies only the validated fields: Go clients read names in any case, and reject a whole list for one wrong type, even for 1.0. */

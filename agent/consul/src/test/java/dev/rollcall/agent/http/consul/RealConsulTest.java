@@ -39,6 +39,7 @@ class RealConsulTest {
             "The id of a check is unique in its service, and not on its node",
             "The check `serfHealth` does not reserve the name of an external node for its `ID`",
             "It removes nothing of an agent",
+            "`replace-existing-checks` does not end the maintenance mode",
             "Another spelling of the same name removes nothing",
             "Without `EnableTagOverride`, the request gets 409",
             "each service is draining, and has the check of its own maintenance too",
@@ -288,11 +289,12 @@ class RealConsulTest {
         String checkId = id + any("-z", "-a");
         String anyCheck = any(checkId, checkId, "disk");
         String ttl = "`TTL`:`1h`" + status();
+        boolean drained = consul.get("agent/checks").object().containsKey("_service_maintenance:" + id);
         boolean exists = consul.get("agent/services").object().containsKey(id);
         switch (random.nextInt(exists ? 9 : 5)) {
             case 0, 1 ->
                 put(
-                        "agent/service/register" + any("", "?replace-existing-checks=true"),
+                        "agent/service/register" + any("", drained ? "" : "?replace-existing-checks=true"),
                         "{`ID`:`" + id + "`,`Name`:`" + name + "`" + serviceFields()
                                 + any("", ",`Check`:{`CheckID`:`" + checkId + "`," + ttl + "}") + "}");
             case 2 ->
