@@ -217,16 +217,18 @@ public final class InstanceRequests {
         }
 
         void offer() {
-            new CompareAndRetry(MAX_OPEN, this::busy).run(this::readAndOffer).onFailure(cause -> {
-                if (cause instanceof KeyValueException refused && refused.isFull()) {
-                    fail(
-                            Kind.UNAVAILABLE,
-                            "the store has no space for a request to the agent of " + name + " (" + cause.getMessage()
-                                    + "): send it to that agent, or free space");
-                } else {
-                    result.tryFail(cause);
-                }
-            });
+            new CompareAndRetry(MAX_OPEN, this::busy)
+                    .run(() -> read().compose(this::offer))
+                    .onFailure(cause -> {
+                        if (cause instanceof KeyValueException refused && refused.isFull()) {
+                            fail(
+                                    Kind.UNAVAILABLE,
+                                    "the store has no space for a request to the agent of " + name + " ("
+                                            + cause.getMessage() + "): send it to that agent, or free space");
+                        } else {
+                            result.tryFail(cause);
+                        }
+                    });
         }
 
         private RequestFailedException busy() {
@@ -234,17 +236,17 @@ public final class InstanceRequests {
                     Kind.UNAVAILABLE, name + " is busy with other requests" + unchanged() + ": try again");
         }
 
-        private Future<Void> readAndOffer() {
-            if (elapsedMs() > OWNER_TIMEOUT_MS) {
-                return Future.failedFuture(busy());
-            }
+        private Future<Pair> read() {
             return loop.withTimeout(CALL_TIMEOUT_MS, store.txn(List.of(), List.of(new Get(key)), List.of()))
                     .compose(read -> read.found().isEmpty()
                             ? Future.failedFuture(unknown(name))
-                            : offer(read.found().get(0)));
+                            : Future.succeededFuture(read.found().get(0)));
         }
 
         private Future<Void> offer(Pair record) {
+            if (elapsedMs() > OWNER_TIMEOUT_MS) {
+                return Future.failedFuture(busy());
+            }
             String agent = InstanceRecord.decode(key, record.value()).agent().id();
             InstanceRequest other = InstanceRequest.in(record.value());
             if (other != null && (other.reply() != null || elapsedMs() < BUSY_MS)) {
@@ -275,7 +277,10 @@ public final class InstanceRequests {
 
         private void withdraw(long revision, String agent, String record) {
             stopWaiting();
-            replace(revision, InstanceRequest.removeFrom(record))
+            // After a restore, another record can have the same revision.
+            read().compose(stored -> stored.value().equals(request.addTo(record))
+                            ? replace(revision, InstanceRequest.removeFrom(record))
+                            : Future.failedFuture("the record has changed"))
                     .onComplete(withdrawn -> fail(
                             Kind.UNAVAILABLE,
                             withdrawn.succeeded() && withdrawn.result().succeeded()
