@@ -93,11 +93,7 @@ public class ExternalServices {
         /** A record that cannot be decoded counts as absent. */
         @Nullable
         Instance instance() {
-            try {
-                return record == null ? null : InstanceRecord.decode(record.key(), record.value());
-            } catch (InvalidServiceException unreadable) {
-                return null;
-            }
+            return record == null ? null : InstanceRecord.decodeOrNull(record.key(), record.value());
         }
     }
 
