@@ -4,9 +4,11 @@ import dev.rollcall.agent.store.TokenFormats;
 import dev.rollcall.net.file.PrivateFiles;
 import dev.rollcall.net.text.TextFile;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.HexFormat;
@@ -15,18 +17,21 @@ import java.util.Objects;
 /** A file whose first line is a password, as agents read it. */
 final class PasswordFile {
     private static final int RANDOM_BYTES = 20;
+    private static final int MAX_BYTES = 64 << 10;
 
     private PasswordFile() {}
 
     static String read(Path file) {
-        try {
-            String password = TokenFormats.passwordIn(TextFile.decode(file, TextFile.bytes(file, TextFile.MAX_MIB)));
+        try (InputStream in = Files.newInputStream(file)) {
+            String password = TokenFormats.passwordIn(TextFile.decode(file, in.readNBytes(MAX_BYTES)));
             if (password.isEmpty()) {
                 throw new CommandException(file + " has no password in its first line: write one there");
             }
             return password;
+        } catch (NoSuchFileException e) {
+            throw new CommandException(file + " does not exist");
         } catch (IOException e) {
-            throw new CommandException(String.valueOf(e.getMessage()));
+            throw new CommandException("cannot read " + file + ": " + e.getMessage());
         }
     }
 
