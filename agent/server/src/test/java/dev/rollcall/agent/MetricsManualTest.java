@@ -21,7 +21,8 @@ class MetricsManualTest {
     @Test
     void listsAllMetrics() throws IOException {
         Set<String> inCode = new TreeSet<>();
-        for (String module : Set.of("base", "grpc", "client", "member", "api", "discovery", "server")) {
+        for (String module : Set.of(
+                "base", "grpc", "client", "member", "api", "discovery", "http", "consul", "dns", "xds", "server")) {
             try (Stream<Path> files = Files.walk(ROOT.resolve("agent/" + module + "/src/main/java"))) {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
                     inCode.addAll(names(file));

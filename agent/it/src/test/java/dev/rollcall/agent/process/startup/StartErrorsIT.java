@@ -46,7 +46,7 @@ class StartErrorsIT {
         assertFails(USAGE, "contradict each other", "--role=voter", "--join=127.0.0.1:1");
         assertFails(USAGE, "add --join host:port", "--role=client");
         assertFails(USAGE, "add --service-port", "--service=orders");
-        assertFails(USAGE, "'Orders_1' is not a DNS label", "--service=Orders_1", "--service-port=80");
+        assertFails(USAGE, "'orders/1' is not valid", "--service=orders/1", "--service-port=80");
         assertFails(USAGE, "--dns-listen: '8600' is not of the form address:port", "--dns-listen=8600");
         assertFails(USAGE, "--dns-domain: 'a..b' is not a domain", "--dns-domain=a..b");
         assertFails(USAGE, "--dns-recursor: 'ns1' is not the IP address", "--dns-recursor=ns1");

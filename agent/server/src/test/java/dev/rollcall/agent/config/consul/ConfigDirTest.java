@@ -227,7 +227,10 @@ class ConfigDirTest {
         assertRefused("a.hcl", "\ncheck { ttl = \"1s\" }", "line 2: this check needs an 'id' or a 'name'");
         assertRefused(
                 "a.hcl", "check { id = \"a\", service_id = \"b\", ttl = \"9s\" }", "line 1: no file of --config-dir");
-        assertRefused("a.hcl", "\ncheck { id = \"serfHealth\", ttl = \"9s\" }", "line 2: the id of a check of a node");
+        assertRefused(
+                "a.hcl",
+                "\ncheck { id = \"" + "x".repeat(300) + "\", ttl = \"9s\" }",
+                "line 2: the id of a check of a node");
         assertRefused("a.hcl", "check { id = \"a\", http = \"ftp://u:secret@a\", interval = \"9s\" }", "line 1: ");
         assertRefused("a.json", "{\n\"encrypt\": secret}", "line 2, column ");
         assertRefused("a.json", "{\"service\": {\n\"name\": \"a\",\n}}", "line 3, column ");
