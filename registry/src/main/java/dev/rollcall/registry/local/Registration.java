@@ -11,6 +11,7 @@ import dev.rollcall.registry.local.InstanceReconciler.Goal;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceOrigin;
@@ -419,7 +420,8 @@ final class Registration implements InstanceReconciler.Desired {
         String address = String.valueOf(definition.address());
         String distinct = definition.distinctId(address);
         boolean sameEndpoint = other.address().equalsIgnoreCase(address) && other.port() == definition.port();
-        if (declared.id() != null || sameEndpoint || distinct.equals(id())) {
+        boolean cut = (service() + "-" + address + "-" + definition.port()).length() > DnsLabel.MAX_LENGTH;
+        if (declared.id() != null || !cut || sameEndpoint || distinct.equals(id())) {
             return false;
         }
         distinctId = distinct;
