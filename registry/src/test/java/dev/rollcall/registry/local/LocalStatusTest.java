@@ -385,7 +385,9 @@ class LocalStatusTest {
     }
 
     private void start(@Nullable Path file) {
-        EndpointTable table = new EndpointTable(VERTX, store);
+        // A table on a real event loop would continue the operations that wait for it on a second thread.
+        EndpointTable table = EndpointTable.withProtection(
+                new EventLoopExecutor(VERTX, clock), store, loop -> new Probes(loop, new VertxHosts()));
         table.start();
         services = new LocalServices(
                 new EventLoopExecutor(VERTX, clock),

@@ -299,7 +299,9 @@ class ManyServicesTest {
                     calls.add(method.getName());
                     return method.invoke(store, arguments);
                 });
-        EndpointTable table = new EndpointTable(VERTX, store);
+        // A table on a real event loop would continue the operations that wait for it on a second thread.
+        EndpointTable table = EndpointTable.withProtection(
+                new EventLoopExecutor(VERTX, clock), store, loop -> new Probes(loop, new VertxHosts()));
         services = new LocalServices(
                 new EventLoopExecutor(VERTX, clock),
                 counted,
