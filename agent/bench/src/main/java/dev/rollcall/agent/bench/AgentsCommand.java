@@ -1,6 +1,7 @@
 package dev.rollcall.agent.bench;
 
 import dev.rollcall.agent.bench.compare.AgentsBenchmark;
+import java.io.IOException;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -39,7 +40,7 @@ final class AgentsCommand extends ServersCommand {
     }
 
     @Override
-    int run(Path rollcall, Path directory) throws InterruptedException {
+    int run(Path rollcall, Path directory) throws IOException, InterruptedException {
         try (AgentsBenchmark benchmark = new AgentsBenchmark(directory, rollcall, nodes, err()::println)) {
             out().print(benchmark.run(agents, changes, seconds));
             return 0;

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.bench;
 
 import dev.rollcall.agent.bench.compare.CatalogBenchmark;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -33,7 +34,7 @@ final class CatalogCommand extends ServersCommand {
     }
 
     @Override
-    int run(Path rollcall, Path directory) throws InterruptedException {
+    int run(Path rollcall, Path directory) throws IOException, InterruptedException {
         try (CatalogBenchmark benchmark = new CatalogBenchmark(directory, rollcall)) {
             out().print(benchmark.run(instances, err()::println));
             return 0;

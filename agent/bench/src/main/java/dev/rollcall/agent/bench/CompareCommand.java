@@ -4,6 +4,7 @@ import dev.rollcall.agent.bench.compare.CompareOptions;
 import dev.rollcall.agent.bench.compare.Comparison;
 import dev.rollcall.agent.bench.compare.Report;
 import dev.rollcall.agent.cli.CommandException;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -47,7 +48,7 @@ final class CompareCommand extends ServersCommand {
     }
 
     @Override
-    int run(Path rollcall, Path directory) throws InterruptedException {
+    int run(Path rollcall, Path directory) throws IOException, InterruptedException {
         Report report = Comparison.run(options, rollcall, directory, err());
         if (format == Format.json) {
             out().println(report.json());

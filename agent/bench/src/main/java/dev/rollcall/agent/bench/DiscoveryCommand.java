@@ -2,6 +2,7 @@ package dev.rollcall.agent.bench;
 
 import dev.rollcall.agent.bench.compare.ConsulBenchmark;
 import dev.rollcall.agent.bench.compare.SubscriberBenchmark;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -92,7 +93,7 @@ final class DiscoveryCommand extends ServersCommand {
     }
 
     @Override
-    int run(Path rollcall, Path directory) throws InterruptedException {
+    int run(Path rollcall, Path directory) throws IOException, InterruptedException {
         if (consul != null) {
             ConsulBenchmark.Options options =
                     new ConsulBenchmark.Options(rounds, registrations, rest, changes, seconds);

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.bench;
 
 import dev.rollcall.agent.bench.compare.EnvoyBenchmark;
+import java.io.IOException;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -31,7 +32,7 @@ final class EnvoyCommand extends ServersCommand {
     }
 
     @Override
-    int run(Path rollcall, Path directory) throws InterruptedException {
+    int run(Path rollcall, Path directory) throws IOException, InterruptedException {
         try (EnvoyBenchmark benchmark = new EnvoyBenchmark(directory, rollcall, envoy)) {
             out().print(benchmark.run(changes, services, err()::println));
             return 0;

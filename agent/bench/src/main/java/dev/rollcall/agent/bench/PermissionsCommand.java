@@ -1,6 +1,7 @@
 package dev.rollcall.agent.bench;
 
 import dev.rollcall.agent.bench.compare.PermissionBenchmark;
+import java.io.IOException;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -30,7 +31,7 @@ final class PermissionsCommand extends ServersCommand {
     }
 
     @Override
-    int run(Path rollcall, Path directory) throws InterruptedException {
+    int run(Path rollcall, Path directory) throws IOException, InterruptedException {
         out().print(new PermissionBenchmark(directory, rollcall).run(rounds, seconds));
         return 0;
     }

@@ -3,6 +3,7 @@ package dev.rollcall.agent.bench;
 import dev.rollcall.agent.bench.compare.Directories;
 import dev.rollcall.agent.bench.compare.Interruption;
 import dev.rollcall.agent.cli.CommandException;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,7 +47,7 @@ abstract class ServersCommand implements Callable<Integer> {
     abstract void validate();
 
     /** Measures, prints the result and returns the exit code. */
-    abstract int run(Path rollcall, Path directory) throws InterruptedException;
+    abstract int run(Path rollcall, Path directory) throws IOException, InterruptedException;
 
     @Override
     public final Integer call() {
@@ -56,6 +57,8 @@ abstract class ServersCommand implements Callable<Integer> {
         Interruption interruption = new Interruption();
         try {
             return run(rollcall, directory);
+        } catch (IOException e) {
+            throw new CommandException("the benchmark has failed: " + e.getMessage());
         } catch (InterruptedException e) {
             return INTERRUPTED;
         } finally {

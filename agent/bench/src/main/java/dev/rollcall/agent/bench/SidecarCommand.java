@@ -1,6 +1,7 @@
 package dev.rollcall.agent.bench;
 
 import dev.rollcall.agent.bench.compare.SidecarBenchmark;
+import java.io.IOException;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -28,7 +29,7 @@ final class SidecarCommand extends ServersCommand {
     }
 
     @Override
-    int run(Path rollcall, Path directory) throws InterruptedException {
+    int run(Path rollcall, Path directory) throws IOException, InterruptedException {
         try (SidecarBenchmark benchmark = new SidecarBenchmark(directory, rollcall)) {
             out().print(benchmark.run(instances, seconds, err()::println));
             return 0;

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * Output of a command, in UTF-8 regardless of the locale. Lines contain the text of users, which must not control a
  * terminal.
  */
-final class BinaryPrintWriter extends PrintWriter {
+public final class BinaryPrintWriter extends PrintWriter {
     private static final Pattern BETWEEN_BREAKS = Pattern.compile("[^\\n\\t]+");
 
     private final OutputStream stream;
@@ -27,11 +27,13 @@ final class BinaryPrintWriter extends PrintWriter {
         this.terminal = terminal;
     }
 
-    /** Whether the standard output of this process is known to be a terminal. */
-    static boolean isTerminal() {
+    /** Whether a file descriptor of this process is known to be a terminal. */
+    public static boolean isTerminal(int descriptor) {
         try {
             // System.console() also depends on standard input, and in some JDKs on neither.
-            return Files.readSymbolicLink(Path.of("/proc/self/fd/1")).toString().matches("/dev/(pts/|tty|console).*");
+            return Files.readSymbolicLink(Path.of("/proc/self/fd/" + descriptor))
+                    .toString()
+                    .matches("/dev/(pts/|tty|console).*");
         } catch (IOException notLinux) {
             return false;
         }

@@ -3,6 +3,7 @@ package dev.rollcall.agent.cli;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
+import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.Caller;
@@ -237,16 +238,8 @@ final class BlockingEtcdClient implements AutoCloseable {
         Promise<T> response = Promise.promise();
         loop.runOnContext(
                 ignored -> backend.unary(method, request.toByteArray(), new CallContext(as, false, TIMEOUT_MS))
-                        .compose(bytes -> parse(parser, bytes))
+                        .compose(bytes -> Requests.parseResponse(parser, bytes))
                         .onComplete(response));
         return response.future();
-    }
-
-    private static <T extends Message> Future<T> parse(Parser<T> parser, byte[] bytes) {
-        try {
-            return Future.succeededFuture(parser.parseFrom(bytes));
-        } catch (InvalidProtocolBufferException e) {
-            return Future.failedFuture(e);
-        }
     }
 }

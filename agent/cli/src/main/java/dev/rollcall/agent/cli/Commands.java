@@ -112,7 +112,7 @@ public final class Commands implements CommandRunner {
 
     @Override
     public int run(List<String> args, List<CommandHelp> others, PrintStream out, PrintStream err) {
-        PrintWriter lines = new BinaryPrintWriter(out, false, BinaryPrintWriter.isTerminal());
+        PrintWriter lines = new BinaryPrintWriter(out, false, BinaryPrintWriter.isTerminal(1));
         return run(args, others, System.getenv(), lines, err);
     }
 

@@ -77,7 +77,7 @@ final class CredentialOptions {
     }
 
     private static String ask(String name) {
-        Console console = BinaryPrintWriter.isTerminal() ? System.console() : null;
+        Console console = BinaryPrintWriter.isTerminal(1) ? System.console() : null;
         char[] typed = console == null ? null : console.readPassword("Password of %s: ", name);
         if (typed == null) {
             throw new IllegalArgumentException(

@@ -12,10 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "drain",
@@ -60,9 +58,6 @@ final class DrainCommand extends RemoteCommand {
                             + UNTIL_RESTART + ")")
     private boolean untilRestart;
 
-    @Spec
-    private CommandSpec command = CommandSpec.create();
-
     @Mixin
     private OverrideOptions override = new OverrideOptions();
 
@@ -100,7 +95,7 @@ final class DrainCommand extends RemoteCommand {
     }
 
     private boolean untilRestartByDefault() {
-        String text = Commands.environment(command).getOrDefault(UNTIL_RESTART, "");
+        String text = variable(UNTIL_RESTART);
         Boolean value = Booleans.parseSetting(text.isBlank() ? "false" : text);
         if (value == null) {
             throw usage(UNTIL_RESTART + ": '" + text + "' has to be true or false");

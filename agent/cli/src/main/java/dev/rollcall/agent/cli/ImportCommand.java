@@ -20,9 +20,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "import",
@@ -51,9 +49,6 @@ final class ImportCommand {
     static final class Consul extends RemoteCommand {
         /** The scheme, the host and port, and a path. */
         private static final Pattern ADDRESS = Pattern.compile("(?i)(https?://)?([^/@]+)(/(?!/)[!-~]*?)??/?");
-
-        @Spec
-        private CommandSpec command = CommandSpec.create();
 
         @Option(
                 names = "--from",
@@ -160,9 +155,8 @@ final class ImportCommand {
 
         /** The value of an option, else of a variable; null if both are missing. */
         private @Nullable String given(@Nullable String option, String variable) {
-            String value =
-                    option != null ? option : Commands.environment(command).get(variable);
-            return value == null || value.isBlank() ? null : value.strip();
+            String value = option != null ? option : variable(variable);
+            return value.isBlank() ? null : value.strip();
         }
 
         private boolean isOn(String variable, boolean otherwise) {

@@ -184,6 +184,11 @@ public abstract class RemoteCommand implements Callable<Integer> {
         }
     }
 
+    /** Returns a variable of the environment; empty if it is not set. */
+    final String variable(String name) {
+        return Commands.environment(spec).getOrDefault(name, "");
+    }
+
     /** Name of the command. */
     protected final String name() {
         return spec.name();

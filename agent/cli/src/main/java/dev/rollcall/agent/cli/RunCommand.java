@@ -150,8 +150,8 @@ final class RunCommand extends LastingCommand {
         return flags.stream().anyMatch(flag -> flag.matches("--?" + name + "(=.*)?"));
     }
 
-    private static @Nullable String orVariable(@Nullable String given, String variable) {
-        String value = System.getenv().getOrDefault(variable, "").strip();
+    private @Nullable String orVariable(@Nullable String given, String variable) {
+        String value = variable(variable).strip();
         return given != null || value.isEmpty() ? given : value;
     }
 }

@@ -1,7 +1,6 @@
 package dev.rollcall.agent.bench.compare;
 
 import dev.rollcall.agent.channel.GrpcClient;
-import dev.rollcall.agent.cli.CommandException;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -9,7 +8,6 @@ import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
@@ -57,7 +55,7 @@ public final class AgentsBenchmark implements AutoCloseable {
      *
      * @param seconds duration of the measurement without changes
      */
-    public String run(int agents, int changes, int seconds) throws InterruptedException {
+    public String run(int agents, int changes, int seconds) throws IOException, InterruptedException {
         voters.start();
         double emptyMb = voters.residentMb();
         // Real agents sync their services to disks of their own.
@@ -79,8 +77,6 @@ public final class AgentsBenchmark implements AutoCloseable {
             row("memory of a voter before the restart, MB", "%.0f; %.0f without agents", loadedMb, emptyMb);
             row("CPU of the agents' process, s", "%.0f", ProcFiles.cpuUs(process.pid()) / US_PER_S);
             return table.toString();
-        } catch (IOException e) {
-            throw new CommandException("the agents failed: " + e.getMessage());
         } finally {
             process.destroyForcibly().onExit().join();
             Directories.delete(data);
@@ -115,13 +111,13 @@ public final class AgentsBenchmark implements AutoCloseable {
             ms[Math.max(0, i)] = fleet.run(command) / NANOS_PER_MS;
             TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
         }
-        Arrays.sort(ms);
+        Percentiles times = Percentiles.of(ms);
         row(
                 "change of a service that " + users + " use, until the last knows it, p50 and p99 of %d, ms",
                 "%.1f and %.1f",
                 count,
-                ms[count / 2],
-                ms[(count * 99 + 99) / 100 - 1]);
+                times.p50(),
+                times.p99());
     }
 
     private void restart(Fleet fleet) throws IOException, InterruptedException {
@@ -169,7 +165,7 @@ public final class AgentsBenchmark implements AutoCloseable {
         }
     }
 
-    private Process startAgents(int agents, Path data) {
+    private Process startAgents(int agents, Path data) throws IOException {
         String join = voters.endpoints().stream().map(Object::toString).collect(Collectors.joining(","));
         List<String> command = List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -187,15 +183,11 @@ public final class AgentsBenchmark implements AutoCloseable {
                 Integer.toString(agents),
                 join,
                 data.toString());
-        try {
-            Process fleet = new ProcessBuilder(command)
-                    .redirectError(directory.resolve("agents.log").toFile())
-                    .start();
-            Runtime.getRuntime().addShutdownHook(new Thread(fleet::destroyForcibly, "kill-agents"));
-            return fleet;
-        } catch (IOException e) {
-            throw new CommandException("cannot start the agents: " + e.getMessage());
-        }
+        Process fleet = new ProcessBuilder(command)
+                .redirectError(directory.resolve("agents.log").toFile())
+                .start();
+        Runtime.getRuntime().addShutdownHook(new Thread(fleet::destroyForcibly, "kill-agents"));
+        return fleet;
     }
 
     @Override

@@ -1,8 +1,14 @@
 package dev.rollcall.agent.bench.compare;
 
+import dev.rollcall.agent.bench.load.ConnectionPool;
+import dev.rollcall.agent.bench.load.Load;
+import dev.rollcall.agent.bench.load.LoadOptions;
+import dev.rollcall.agent.bench.load.LoadResult;
 import dev.rollcall.agent.bench.load.ProgressBar;
 import dev.rollcall.agent.bench.load.ProgressListener;
+import dev.rollcall.agent.bench.load.UnaryLoad;
 import dev.rollcall.agent.channel.GrpcClient;
+import dev.rollcall.agent.cli.CommandException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
@@ -27,6 +33,28 @@ record BenchmarkContext(
 
     ProgressListener progress(String unit) {
         return ProgressBar.of(log, unit);
+    }
+
+    /** @param cpuUs processor time of the servers */
+    record Round(LoadResult result, double cpuUs) {}
+
+    /** Runs a load on new connections. */
+    Round run(Cluster cluster, Load load, LoadOptions size, int connections) throws InterruptedException {
+        try (ConnectionPool pool = ConnectionPool.connect(client, cluster.endpoints(), connections);
+                Load.Prepared prepared = load.prepare(pool, size)) {
+            double cpuUs = cluster.cpuUs();
+            LoadResult result = prepared.run(progress("operations"));
+            return new Round(result, cluster.cpuUs() - cpuUs);
+        }
+    }
+
+    /** Puts each key once. */
+    void putKeys(Cluster cluster, long keys, int clients, int connections) throws InterruptedException {
+        LoadOptions size = CompareOptions.load(clients, keys, keys, 0);
+        LoadResult result = run(cluster, UnaryLoad.allKeys(), size, connections).result();
+        if (result.failed() > 0) {
+            throw new CommandException(cluster.product().name() + " rejected puts: " + result.errors());
+        }
     }
 
     /** Creates a cluster, which is not started yet. */

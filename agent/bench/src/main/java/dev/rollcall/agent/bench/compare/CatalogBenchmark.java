@@ -3,17 +3,11 @@ package dev.rollcall.agent.bench.compare;
 import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.channel.GrpcClient;
 import dev.rollcall.agent.cli.CommandException;
+import dev.rollcall.agent.cli.http.HttpCall;
 import dev.rollcall.registry.model.Instance;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.net.URI;
-import java.net.URLEncoder;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -30,7 +24,7 @@ public final class CatalogBenchmark implements AutoCloseable {
     private static final int COLOURS = 500;
     private static final int QUERIES = 500;
     private static final int WARM_UP = 1_000;
-    private static final int TIMEOUT_S = 120;
+    private static final Poll POLL = new Poll(120, 1);
     private static final double NANOS_PER_MS = 1e6;
     private static final String NO_INDEX = " or weight == 0";
     private static final Map<String, String> FILTERS = new LinkedHashMap<>();
@@ -42,12 +36,13 @@ public final class CatalogBenchmark implements AutoCloseable {
                 "a zone, a tag and metadata", "zone == \"eu-3\" and tags contains \"c7\" and meta.version != \"3\"");
     }
 
-    private final HttpClient http = HttpClient.newHttpClient();
+    private final Datacenter.Agent http;
     private final GrpcClient client = new GrpcClient(1);
     private final Cluster agent;
 
     public CatalogBenchmark(Path directory, Path launcher) {
         agent = new Cluster(Product.rollcall(launcher), 1, directory, client, false);
+        http = new Datacenter.Agent(agent.member(0), agent.endpoints().get(0).port(), 0, 0);
     }
 
     /**
@@ -57,7 +52,7 @@ public final class CatalogBenchmark implements AutoCloseable {
      * @param log receives each step
      * @return tables in Markdown
      */
-    public String run(List<Integer> sizes, Consumer<String> log) throws InterruptedException {
+    public String run(List<Integer> sizes, Consumer<String> log) throws IOException, InterruptedException {
         StringBuilder queries = new StringBuilder("""
             | instances | filter | found | index p50 ms | p99 ms | whole list p50 ms | p99 ms |
             |---|---|---|---|---|---|---|
@@ -65,27 +60,23 @@ public final class CatalogBenchmark implements AutoCloseable {
         String start = "";
         agent.start();
         int registered = 0;
-        try {
-            for (int size : sizes) {
-                log.accept(size + " instances: registering");
-                register(agent, registered, size);
-                registered = size;
-                awaitInstances(size);
-                if (start.isEmpty()) {
-                    start = measureIndexStart();
-                }
-                awaitIndex(size);
-                for (String filter : FILTERS.values()) {
-                    measure(path(filter), WARM_UP);
-                    measure(path("(" + filter + ")" + NO_INDEX), WARM_UP);
-                }
-                for (Map.Entry<String, String> filter : FILTERS.entrySet()) {
-                    log.accept(size + " instances: " + filter.getKey());
-                    queries.append(row(size, filter.getKey(), filter.getValue()));
-                }
+        for (int size : sizes) {
+            log.accept(size + " instances: registering");
+            register(agent, registered, size);
+            registered = size;
+            awaitInstances(size);
+            if (start.isEmpty()) {
+                start = measureIndexStart();
             }
-        } catch (IOException e) {
-            throw new CommandException("a query failed: " + e.getMessage());
+            awaitIndex(size);
+            for (String filter : FILTERS.values()) {
+                measure(path(filter), WARM_UP);
+                measure(path("(" + filter + ")" + NO_INDEX), WARM_UP);
+            }
+            for (Map.Entry<String, String> filter : FILTERS.entrySet()) {
+                log.accept(size + " instances: " + filter.getKey());
+                queries.append(row(size, filter.getKey(), filter.getValue()));
+            }
         }
         return start + "\n" + queries;
     }
@@ -120,7 +111,7 @@ public final class CatalogBenchmark implements AutoCloseable {
         long startNanos = System.nanoTime();
         get(path("id == none"));
         double firstMs = (System.nanoTime() - startNanos) / NANOS_PER_MS;
-        await("the index has not started", () -> catalog().getString("state").equals("running"));
+        POLL.until(() -> catalog().getString("state").equals("running"), () -> "the index has not started");
         return String.format(
                 Locale.ROOT,
                 """
@@ -137,82 +128,63 @@ public final class CatalogBenchmark implements AutoCloseable {
                 ProcFiles.threads(pid) - threads);
     }
 
-    private String row(int size, String name, String filter) throws IOException, InterruptedException {
+    private String row(int size, String name, String filter) throws IOException {
         String indexed = path(filter);
         String scan = path("(" + filter + ")" + NO_INDEX);
         int found = get(indexed).getJsonArray("instances").size();
         if (found != get(scan).getJsonArray("instances").size()) {
             throw new CommandException("'" + filter + "' finds other instances without the index");
         }
-        double[] indexedMs = measure(indexed, QUERIES);
-        double[] scanMs = measure(scan, QUERIES);
+        Percentiles indexedMs = measure(indexed, QUERIES);
+        Percentiles scanMs = measure(scan, QUERIES);
         return String.format(
                 Locale.ROOT,
                 "| %,d | %s | %d | %.2f | %.2f | %.2f | %.2f |%n",
                 size,
                 name,
                 found,
-                indexedMs[0],
-                indexedMs[1],
-                scanMs[0],
-                scanMs[1]);
+                indexedMs.p50(),
+                indexedMs.p99(),
+                scanMs.p50(),
+                scanMs.p99());
     }
 
     /** Returns the median and the 99th percentile of sequential queries, in milliseconds. */
-    private double[] measure(String path, int queries) throws IOException, InterruptedException {
+    private Percentiles measure(String path, int queries) throws IOException {
         double[] ms = new double[queries];
         for (int i = 0; i < queries; i++) {
             long startNanos = System.nanoTime();
             get(path);
             ms[i] = (System.nanoTime() - startNanos) / NANOS_PER_MS;
         }
-        Arrays.sort(ms);
-        return new double[] {ms[queries / 2], ms[queries * 99 / 100]};
+        return Percentiles.of(ms);
     }
 
     private void awaitInstances(int size) throws IOException, InterruptedException {
         String last = "/v1/services/s" + (size - 1) / INSTANCES_PER_SERVICE + "?all=true";
-        await(
-                "the agent does not list " + size + " instances",
-                () -> get(last).getJsonArray("instances").size() == (size - 1) % INSTANCES_PER_SERVICE + 1);
+        POLL.until(
+                () -> get(last).getJsonArray("instances").size() == (size - 1) % INSTANCES_PER_SERVICE + 1,
+                () -> "the agent does not list " + size + " instances");
     }
 
     private void awaitIndex(int size) throws IOException, InterruptedException {
-        await("the index does not hold " + size + " instances", () -> {
-            get(path("id == none"));
-            return catalog().getInteger("instances") == size;
-        });
+        POLL.until(() -> indexed() == size, () -> "the index does not hold " + size + " instances");
     }
 
-    private interface Condition {
-        boolean isTrue() throws IOException, InterruptedException;
+    private int indexed() throws IOException {
+        get(path("id == none"));
+        return catalog().getInteger("instances");
     }
 
-    private static void await(String failure, Condition condition) throws IOException, InterruptedException {
-        long startNanos = System.nanoTime();
-        while (!condition.isTrue()) {
-            if (System.nanoTime() - startNanos > TIMEOUT_S * 1e9) {
-                throw new CommandException(failure + " after " + TIMEOUT_S + " s");
-            }
-            Thread.sleep(1);
-        }
-    }
-
-    private JsonObject catalog() throws IOException, InterruptedException {
+    private JsonObject catalog() throws IOException {
         return get("/v1/agent").getJsonObject("catalog");
     }
 
     private static String path(String filter) {
-        return "/v1/instances?filter=" + URLEncoder.encode(filter, StandardCharsets.UTF_8);
+        return "/v1/instances?filter=" + HttpCall.escape(filter);
     }
 
-    private JsonObject get(String path) throws IOException, InterruptedException {
-        URI uri = URI.create("http://" + agent.endpoints().get(0) + path);
-        HttpResponse<String> response =
-                http.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());
-        if (response.statusCode() != 200) {
-            throw new IOException("status " + response.statusCode() + " for " + path + ": " + response.body());
-        }
-        return new JsonObject(response.body());
+    private JsonObject get(String path) throws IOException {
+        return new JsonObject(http.get(path).body());
     }
 }

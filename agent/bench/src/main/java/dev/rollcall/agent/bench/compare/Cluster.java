@@ -1,6 +1,8 @@
 package dev.rollcall.agent.bench.compare;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
 import dev.rollcall.agent.bench.load.Calls;
 import dev.rollcall.agent.bench.load.ConnectionPool;
 import dev.rollcall.agent.call.EtcdMethod;
@@ -16,14 +18,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** A cluster of one product on the loopback address. Its data is deleted when it is closed; its logs stay. */
 final class Cluster implements AutoCloseable {
-    private static final int READY_TIMEOUT_S = 300;
-    private static final int POLL_MS = 5;
+    private static final Poll READY = new Poll(300, 5);
     private static final RangeRequest LINEARIZABLE_READ =
             RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("ready")).build();
 
@@ -88,24 +89,17 @@ final class Cluster implements AutoCloseable {
 
     /** Waits until a member serves linearizable reads. */
     void awaitReady(int member) throws InterruptedException {
-        long startNanos = System.nanoTime();
-        while (true) {
-            members.get(member).requireAlive();
-            try {
-                GrpcChannel channel = connect(member);
-                try {
-                    Calls.call(channel, EtcdMethod.RANGE, LINEARIZABLE_READ, RangeResponse.parser());
-                    return;
-                } finally {
-                    channel.close();
-                }
-            } catch (CommandException notReady) {
-                if (System.nanoTime() - startNanos > TimeUnit.SECONDS.toNanos(READY_TIMEOUT_S)) {
-                    throw new CommandException(product.name() + " is not ready after " + READY_TIMEOUT_S + " s:\n"
-                            + members.get(member).tail());
-                }
-            }
-            TimeUnit.MILLISECONDS.sleep(POLL_MS);
+        ServerProcess process = members.get(member);
+        READY.until(() -> isReady(member), () -> product.name() + " is not ready:\n" + process.tail());
+    }
+
+    private boolean isReady(int member) throws InterruptedException {
+        members.get(member).requireAlive();
+        try {
+            call(member, EtcdMethod.RANGE, LINEARIZABLE_READ, RangeResponse.parser());
+            return true;
+        } catch (CommandException notReady) {
+            return false;
         }
     }
 
@@ -153,24 +147,24 @@ final class Cluster implements AutoCloseable {
 
     /** Waits for a leader and returns its position. */
     int leader() throws InterruptedException {
-        long startNanos = System.nanoTime();
-        while (System.nanoTime() - startNanos < TimeUnit.SECONDS.toNanos(READY_TIMEOUT_S)) {
-            for (int i = 0; i < size(); i++) {
-                StatusResponse status = status(i);
-                if (status.getLeader() != 0
-                        && status.getLeader() == status.getHeader().getMemberId()) {
-                    return i;
-                }
-            }
-            TimeUnit.MILLISECONDS.sleep(POLL_MS);
-        }
-        throw new CommandException(product.name() + " has no leader");
+        AtomicInteger asked = new AtomicInteger(-1);
+        READY.until(() -> isLeader(status(asked.incrementAndGet() % size())), () -> product.name() + " has no leader");
+        return asked.get() % size();
+    }
+
+    private static boolean isLeader(StatusResponse status) {
+        return status.getLeader() == status.getHeader().getMemberId();
     }
 
     StatusResponse status(int member) throws InterruptedException {
+        return call(member, EtcdMethod.STATUS, StatusRequest.getDefaultInstance(), StatusResponse.parser());
+    }
+
+    private <T extends Message> T call(int member, EtcdMethod method, Message request, Parser<T> parser)
+            throws InterruptedException {
         GrpcChannel channel = connect(member);
         try {
-            return Calls.call(channel, EtcdMethod.STATUS, StatusRequest.getDefaultInstance(), StatusResponse.parser());
+            return Calls.call(channel, method, request, parser);
         } finally {
             channel.close();
         }

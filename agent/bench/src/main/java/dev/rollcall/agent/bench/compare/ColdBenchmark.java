@@ -1,9 +1,6 @@
 package dev.rollcall.agent.bench.compare;
 
-import dev.rollcall.agent.bench.load.ConnectionPool;
-import dev.rollcall.agent.bench.load.Load;
 import dev.rollcall.agent.bench.load.LoadOptions;
-import dev.rollcall.agent.bench.load.LoadResult;
 import dev.rollcall.agent.bench.load.UnaryLoad;
 import java.util.List;
 import java.util.Locale;
@@ -33,23 +30,16 @@ final class ColdBenchmark implements Benchmark {
             int number = round;
             context.onNewClusters(round, nodes, cluster -> {
                 cluster.start();
-                try (ConnectionPool pool = ConnectionPool.connect(context.client(), cluster.endpoints(), CLIENTS)) {
-                    measure(cluster, pool, first, number, 2L * number);
-                    measure(cluster, pool, next, number, 2L * number + 1);
-                }
+                measure(cluster, first, number, 2L * number);
+                measure(cluster, next, number, 2L * number + 1);
             });
         }
     }
 
-    private void measure(Cluster cluster, ConnectionPool pool, Samples to, int round, long seed)
-            throws InterruptedException {
+    private void measure(Cluster cluster, Samples to, int round, long seed) throws InterruptedException {
         LoadOptions options = CompareOptions.load(CLIENTS, puts, context.options().keySpace, seed);
-        try (Load.Prepared prepared = UnaryLoad.puts().prepare(pool, options)) {
-            double cpuUs = cluster.cpuUs();
-            LoadResult result = prepared.run(context.progress("operations"));
-            LoadBenchmark.record(
-                    context, NAME, to, round, cluster, new LoadBenchmark.Round(result, cluster.cpuUs() - cpuUs));
-        }
+        BenchmarkContext.Round measured = context.run(cluster, UnaryLoad.puts(), options, CLIENTS);
+        LoadBenchmark.record(context, NAME, to, round, cluster, measured);
     }
 
     @Override

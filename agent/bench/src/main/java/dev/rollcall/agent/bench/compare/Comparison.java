@@ -39,8 +39,8 @@ public final class Comparison {
      * @param log for the result of each round
      */
     public static Report run(CompareOptions options, Path launcher, Path directory, PrintWriter log)
-            throws InterruptedException {
-        Encryption tls = options.tls ? encryption(directory) : null;
+            throws IOException, InterruptedException {
+        Encryption tls = options.tls ? Encryption.create(directory) : null;
         List<String> flags = tls == null ? List.of() : tls.flags();
         Product rollcall = Product.rollcall(launcher).with(flags);
         Product etcd = Product.etcd(options.etcd).with(flags);
@@ -51,14 +51,6 @@ public final class Comparison {
                     options,
                     environment,
                     log);
-        }
-    }
-
-    private static Encryption encryption(Path directory) {
-        try {
-            return Encryption.create(directory);
-        } catch (IOException e) {
-            throw new CommandException("cannot create certificates: " + e.getMessage());
         }
     }
 

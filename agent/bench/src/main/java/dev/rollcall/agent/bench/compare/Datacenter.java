@@ -1,27 +1,25 @@
 package dev.rollcall.agent.bench.compare;
 
-import dev.rollcall.agent.cli.CommandException;
+import dev.rollcall.agent.cli.http.HttpCall;
+import dev.rollcall.agent.cli.http.HttpResult;
+import dev.rollcall.agent.client.Endpoint;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** One server and two client agents of Rollcall or Consul, on the loopback address, with Consul's HTTP API and DNS. */
 final class Datacenter implements AutoCloseable {
-    private static final int TIMEOUT_MS = 60_000;
-    private static final int POLL_MS = 20;
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final Poll POLL = new Poll(120, 20);
+    private static final HttpCall.Client HTTP = new HttpCall.Client(null, null);
 
     private final Product product;
     private final Path directory;
@@ -50,38 +48,30 @@ final class Datacenter implements AutoCloseable {
 
         /** The connections stay open between requests. */
         private Response request(String path, @Nullable String body) throws IOException {
-            HttpURLConnection connection = (HttpURLConnection)
-                    URI.create(Ports.url(httpPort) + path).toURL().openConnection();
-            connection.setReadTimeout(TIMEOUT_MS);
+            HttpCall call = new HttpCall(HTTP, new Endpoint("127.0.0.1", httpPort, false), path, TIMEOUT);
             if (body != null) {
-                connection.setRequestMethod("PUT");
-                connection.setDoOutput(true);
-                try (OutputStream out = connection.getOutputStream()) {
-                    out.write(body.getBytes(StandardCharsets.UTF_8));
-                }
+                call.send("PUT", "application/json", body.getBytes(StandardCharsets.UTF_8));
             }
-            try (InputStream in = connection.getInputStream()) {
-                return new Response(
-                        new String(in.readAllBytes(), StandardCharsets.UTF_8),
-                        Objects.requireNonNullElse(connection.getHeaderField("X-Consul-Index"), "0"));
+            HttpResult result = call.read(Integer.MAX_VALUE);
+            if (!result.ok()) {
+                throw new IOException(path + ": " + result.reason());
             }
+            return new Response(result.body(), call.header("X-Consul-Index"));
         }
 
         /** Repeats a request until its response contains a text. */
         void await(String path, String text) throws InterruptedException {
-            long startNanos = System.nanoTime();
-            while (System.nanoTime() - startNanos < TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MS)) {
-                process.requireAlive();
-                try {
-                    if (get(path).body().contains(text)) {
-                        return;
-                    }
-                } catch (IOException notYet) {
-                    // The port is not open, or there is no leader.
-                }
-                Thread.sleep(POLL_MS);
+            POLL.until(() -> has(path, text), () -> path + " does not have " + text + ":\n" + process.tail());
+        }
+
+        private boolean has(String path, String text) {
+            process.requireAlive();
+            try {
+                return get(path).body().contains(text);
+            } catch (IOException notYet) {
+                // The port is not open, or there is no leader.
+                return false;
             }
-            throw new CommandException(path + " does not have " + text + ":\n" + process.tail());
         }
     }
 

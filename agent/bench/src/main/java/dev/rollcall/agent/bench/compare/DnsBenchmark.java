@@ -48,7 +48,7 @@ public final class DnsBenchmark {
      * @param log receives each step
      * @return a table in Markdown
      */
-    public String run(Consumer<String> log) throws InterruptedException {
+    public String run(Consumer<String> log) throws IOException, InterruptedException {
         List<Integer> ports = Ports.free(4);
         try (ServerProcess rollcall = new ServerProcess(agent(ports), directory.resolve("rollcall.log"));
                 ServerProcess unbound = new ServerProcess(unbound(ports.get(3)), directory.resolve("unbound.log"))) {
@@ -75,8 +75,6 @@ public final class DnsBenchmark {
                 }
             }
             return table.toString();
-        } catch (IOException e) {
-            throw new CommandException("cannot write a configuration file: " + e.getMessage());
         }
     }
 

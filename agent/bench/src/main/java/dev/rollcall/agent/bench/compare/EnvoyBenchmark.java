@@ -4,7 +4,6 @@ import dev.rollcall.agent.bench.load.Calls;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.channel.GrpcClient;
-import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.PutResponse;
 import io.vertx.core.Vertx;
@@ -18,7 +17,6 @@ import io.vertx.core.net.SocketAddress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Random;
@@ -37,7 +35,7 @@ public final class EnvoyBenchmark implements AutoCloseable {
     /** Longer than the time in which an agent joins several changes of a service. */
     private static final int PAUSE_MS = 60;
 
-    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
+    private static final int TIMEOUT_S = 60;
 
     private final GrpcClient client = new GrpcClient(1);
     private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
@@ -70,7 +68,7 @@ public final class EnvoyBenchmark implements AutoCloseable {
      *
      * @param log receives each step
      */
-    public String run(int changes, int services, Consumer<String> log) throws InterruptedException {
+    public String run(int changes, int services, Consumer<String> log) throws IOException, InterruptedException {
         ADDRESSES.forEach(address -> vertx.createHttpServer()
                 .requestHandler(request -> request.response().end(address))
                 .listen(servicePort, address)
@@ -101,7 +99,7 @@ public final class EnvoyBenchmark implements AutoCloseable {
     }
 
     /** The usual bootstrap, and a cluster that finds the same service by DNS. */
-    private void writeConfiguration() {
+    private void writeConfiguration() throws IOException {
         JsonObject bootstrap = new JsonObject(Product.output(List.of(
                 "xds",
                 "bootstrap",
@@ -121,11 +119,7 @@ public final class EnvoyBenchmark implements AutoCloseable {
                   "load_assignment": {"cluster_name": "dns", "endpoints": [{"lb_endpoints": [{"endpoint": {"address": {
                     "socket_address": {"address": "web.service.rollcall.", "port_value": %d}}}}]}]}}]
                 """, DNS_REFRESH_MS / 1_000, dnsPort, servicePort)));
-        try {
-            Files.writeString(configuration, bootstrap.encode());
-        } catch (IOException e) {
-            throw new CommandException("cannot write " + configuration + ": " + e.getMessage());
-        }
+        Files.writeString(configuration, bootstrap.encode());
     }
 
     /** Gives the only instance of the service the other address, and returns that. */
@@ -177,29 +171,22 @@ public final class EnvoyBenchmark implements AutoCloseable {
                 .setHost(host)
                 .setPort(port)
                 .setURI(path);
-        long startNanos = System.nanoTime();
-        while (!wanted.test(http.request(get)
+        Poll poll = new Poll(TIMEOUT_S, port == adminPort ? 5 : 0);
+        poll.until(() -> wanted.test(send(get)), () -> "Envoy fails for " + host + path + ":\n" + envoy.tail());
+    }
+
+    private String send(RequestOptions get) {
+        envoy.requireAlive();
+        return http.request(get)
                 .compose(request -> request.send().compose(HttpClientResponse::body))
                 .map(Object::toString)
                 .otherwise("")
-                .await())) {
-            envoy.requireAlive();
-            if (System.nanoTime() - startNanos > TIMEOUT_NANOS) {
-                throw new CommandException(
-                        "Envoy does not respond as expected to " + host + path + ":\n" + envoy.tail());
-            }
-            TimeUnit.MILLISECONDS.sleep(port == adminPort ? 5 : 0);
-        }
+                .await();
     }
 
     private static String row(String what, double[] ms) {
-        Arrays.sort(ms);
-        return String.format(
-                Locale.ROOT,
-                "| %s | %.1f | %.1f |\n",
-                what,
-                ms[ms.length / 2],
-                ms[(int) Math.ceil(ms.length * 0.99) - 1]);
+        Percentiles times = Percentiles.of(ms);
+        return String.format(Locale.ROOT, "| %s | %.1f | %.1f |\n", what, times.p50(), times.p99());
     }
 
     @Override

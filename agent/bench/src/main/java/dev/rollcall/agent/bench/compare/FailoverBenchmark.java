@@ -1,13 +1,13 @@
 package dev.rollcall.agent.bench.compare;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.agent.bench.load.Calls;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.channel.GrpcChannel;
-import dev.rollcall.agent.channel.ResponseListener;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.storage.api.PutRequest;
+import dev.rollcall.storage.api.PutResponse;
 import dev.rollcall.storage.api.StatusResponse;
-import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -26,17 +26,16 @@ final class FailoverBenchmark implements Benchmark {
 
     private static final int TIMEOUT_S = 120;
     private static final int SETTLE_MS = 2_000;
-    private static final int POLL_MS = 50;
+    private static final Poll POLL = new Poll(TIMEOUT_S, 50);
     private static final int PUT_INTERVAL_MS = 5;
     /** Puts continue while the members are compared, so that their applied indexes differ. */
     private static final long MAX_LAG_ENTRIES = 50;
 
     private static final double NANOS_PER_MS = 1e6;
-    private static final byte[] PUT = PutRequest.newBuilder()
+    private static final PutRequest PUT = PutRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8("write"))
             .setValue(ByteString.copyFrom(new byte[CompareOptions.VALUE_BYTES]))
-            .build()
-            .toByteArray();
+            .build();
 
     private final BenchmarkContext context;
     private final int nodes;
@@ -60,7 +59,7 @@ final class FailoverBenchmark implements Benchmark {
             for (int trial = 1; trial <= context.options().trials; trial++) {
                 int number = trial;
                 BenchmarkContext.onBoth(trial, rollcall, etcd, cluster -> {
-                    awaitHealthy(cluster);
+                    POLL.until(() -> isHealthy(cluster), () -> cluster.product().name() + " has not recovered");
                     double ms = measure(cluster) / NANOS_PER_MS;
                     samples.add(cluster.product(), Metric.TIME_MS, ms);
                     context.log(
@@ -128,19 +127,8 @@ final class FailoverBenchmark implements Benchmark {
 
     private static void put(GrpcChannel channel, BlockingQueue<long[]> acknowledged) {
         long startNanos = System.nanoTime();
-        channel.unary(EtcdMethod.PUT.path(), PUT, new ResponseListener() {
-            @Override
-            public void onMessage(ByteBuf message) {
-                // Only success counts.
-            }
-
-            @Override
-            public void onClose(@Nullable String error) {
-                if (error == null) {
-                    acknowledged.add(new long[] {startNanos, System.nanoTime()});
-                }
-            }
-        });
+        var unused = Calls.start(channel, EtcdMethod.PUT, PUT, PutResponse.parser())
+                .thenRun(() -> acknowledged.add(new long[] {startNanos, System.nanoTime()}));
     }
 
     /** Returns when the first put was acknowledged that started after {@code sinceNanos}. */
@@ -158,19 +146,9 @@ final class FailoverBenchmark implements Benchmark {
         }
     }
 
-    /** Waits until all members have the same leader and nearly the same applied index. */
-    private static void awaitHealthy(Cluster cluster) throws InterruptedException {
-        long startNanos = System.nanoTime();
-        while (!isHealthy(cluster)) {
-            cluster.requireAlive();
-            if (System.nanoTime() - startNanos > TimeUnit.SECONDS.toNanos(TIMEOUT_S)) {
-                throw new CommandException(cluster.product().name() + " has not recovered within " + TIMEOUT_S + " s");
-            }
-            TimeUnit.MILLISECONDS.sleep(POLL_MS);
-        }
-    }
-
+    /** Whether all members have the same leader and nearly the same applied index. */
     private static boolean isHealthy(Cluster cluster) throws InterruptedException {
+        cluster.requireAlive();
         List<StatusResponse> members = new ArrayList<>();
         for (int i = 0; i < cluster.size(); i++) {
             try {

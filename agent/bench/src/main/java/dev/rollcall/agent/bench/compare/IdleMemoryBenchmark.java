@@ -1,9 +1,5 @@
 package dev.rollcall.agent.bench.compare;
 
-import dev.rollcall.agent.cli.CommandException;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.Socket;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -15,8 +11,6 @@ final class IdleMemoryBenchmark implements Benchmark {
     private static final double VOTER_MB = 110;
     private static final double CLIENT_MB = 90;
     private static final int IDLE_S = 15;
-    private static final int START_TIMEOUT_MS = 120_000;
-    private static final int POLL_MS = 20;
 
     private final BenchmarkContext context;
     private final Samples voters = new Samples().remark(IDLE_S + " s after the start");
@@ -65,26 +59,11 @@ final class IdleMemoryBenchmark implements Benchmark {
         try (ServerProcess client =
                 new ServerProcess(command, upstream.directory().resolve("client.log"))) {
             client.start();
-            awaitListening(client, port);
+            new Datacenter.Agent(client, port, 0, 0).await("/livez", "");
             TimeUnit.SECONDS.sleep(IDLE_S);
             client.requireAlive();
             clients.add(upstream.product(), Metric.MEMORY, ProcFiles.residentMb(client.pid()));
             clientMeasured = true;
         }
-    }
-
-    private static void awaitListening(ServerProcess process, int port) throws InterruptedException {
-        for (int i = 0; i < START_TIMEOUT_MS / POLL_MS; i++) {
-            process.requireAlive();
-            try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-                if (socket.isConnected()) {
-                    return;
-                }
-            } catch (IOException e) {
-                TimeUnit.MILLISECONDS.sleep(POLL_MS);
-            }
-        }
-        throw new CommandException("the agent in the client role does not listen after " + START_TIMEOUT_MS / 1_000
-                + " s:\n" + process.tail());
     }
 }

@@ -1,10 +1,8 @@
 package dev.rollcall.agent.bench.compare;
 
-import dev.rollcall.agent.bench.load.ConnectionPool;
-import dev.rollcall.agent.bench.load.Load;
+import dev.rollcall.agent.bench.compare.BenchmarkContext.Round;
 import dev.rollcall.agent.bench.load.LoadOptions;
 import dev.rollcall.agent.bench.load.LoadResult;
-import dev.rollcall.agent.bench.load.UnaryLoad;
 import dev.rollcall.agent.cli.CommandException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -33,9 +31,6 @@ final class LoadBenchmark implements Benchmark {
     private interface Attempt {
         void run() throws InterruptedException;
     }
-
-    /** @param cpuUs processor time of the servers */
-    record Round(LoadResult result, double cpuUs) {}
 
     LoadBenchmark(BenchmarkContext context, int nodes) {
         this.context = context;
@@ -131,22 +126,16 @@ final class LoadBenchmark implements Benchmark {
     /** A load that fails here may still succeed when it is measured. */
     private void warmUp(LoadCase load, LoadOptions options, int connections, Cluster cluster)
             throws InterruptedException {
-        var unused =
-                attempt(load.name() + " to warm up", cluster, () -> run(cluster, load.load(), options, connections));
+        var unused = attempt(
+                load.name() + " to warm up", cluster, () -> context.run(cluster, load.load(), options, connections));
     }
 
     private void putKeys(Cluster cluster, long keys) throws InterruptedException {
-        LoadOptions options = CompareOptions.load(PUT_CLIENTS, keys, keys, 0);
         String failure = "";
         // A member that has just started may lag behind the others and reject requests.
         for (int i = 0; i < MAX_PUT_ATTEMPTS && failure != null; i++) {
-            failure = attempt("putting keys", cluster, () -> {
-                LoadResult result = run(cluster, UnaryLoad.allKeys(), options, PUT_CONNECTIONS)
-                        .result();
-                if (result.failed() > 0) {
-                    throw new CommandException("rejected puts: " + result.errors());
-                }
-            });
+            failure = attempt(
+                    "putting keys", cluster, () -> context.putKeys(cluster, keys, PUT_CLIENTS, PUT_CONNECTIONS));
         }
         if (failure != null) {
             throw new CommandException(failure);
@@ -155,7 +144,13 @@ final class LoadBenchmark implements Benchmark {
 
     private void record(LoadCase load, Samples to, int number, Cluster cluster) throws InterruptedException {
         LoadOptions options = load.options(context.options().scale, context.options().keySpace, number);
-        record(context, load.name(), to, number, cluster, run(cluster, load.load(), options, load.connections()));
+        record(
+                context,
+                load.name(),
+                to,
+                number,
+                cluster,
+                context.run(cluster, load.load(), options, load.connections()));
     }
 
     /** Adds the figures of a round to a row, and logs them. */
@@ -190,14 +185,5 @@ final class LoadBenchmark implements Benchmark {
                 cpuUs,
                 result.clientCpuUs(),
                 errors);
-    }
-
-    private Round run(Cluster cluster, Load load, LoadOptions options, int connections) throws InterruptedException {
-        try (ConnectionPool pool = ConnectionPool.connect(context.client(), cluster.endpoints(), connections);
-                Load.Prepared prepared = load.prepare(pool, options)) {
-            double cpuUs = cluster.cpuUs();
-            LoadResult result = prepared.run(context.progress("operations"));
-            return new Round(result, cluster.cpuUs() - cpuUs);
-        }
     }
 }

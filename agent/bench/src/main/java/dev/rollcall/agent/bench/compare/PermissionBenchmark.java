@@ -2,7 +2,6 @@ package dev.rollcall.agent.bench.compare;
 
 import dev.rollcall.agent.bench.load.DnsLoad;
 import dev.rollcall.agent.bench.load.HttpLoad;
-import dev.rollcall.agent.cli.CommandException;
 import io.netty.handler.codec.dns.DnsRecordType;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,7 +27,7 @@ public final class PermissionBenchmark {
     }
 
     /** Returns a table of medians in Markdown. The rounds alternate between the agents. */
-    public String run(int rounds, int seconds) throws InterruptedException {
+    public String run(int rounds, int seconds) throws IOException, InterruptedException {
         Path passwords = Directories.create(directory, "passwords-");
         try (Datacenter agents = new Datacenter(Product.rollcall(rollcall), directory)) {
             Path password = Files.writeString(
@@ -55,8 +54,6 @@ public final class PermissionBenchmark {
             return "| | With read permission | Open | Ratio |\n|---|---|---|---|\n"
                     + row("HTTP lookups per s", agents, rounds, agent -> http(agent, lookup, seconds))
                     + row("DNS queries per s", agents, rounds, agent -> dns(agent, agents.dnsName(USER), seconds));
-        } catch (IOException e) {
-            throw new CommandException("cannot set up the agents: " + e.getMessage());
         }
     }
 

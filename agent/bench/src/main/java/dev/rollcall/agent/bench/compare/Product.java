@@ -3,7 +3,6 @@ package dev.rollcall.agent.bench.compare;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.agent.cli.Commands;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -11,7 +10,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
 /**
  * A server that takes part in a comparison.
@@ -21,7 +19,6 @@ import java.util.concurrent.TimeUnit;
  */
 record Product(String name, List<String> command) {
     private static final String ROLLCALL = "Rollcall";
-    private static final int VERSION_TIMEOUT_S = 60;
 
     static Product etcd(Path program) {
         return new Product("etcd", List.of(executable(program, "--etcd")));
@@ -78,19 +75,8 @@ record Product(String name, List<String> command) {
 
     /** The first line that {@code --version} prints. */
     String version() throws InterruptedException {
-        List<String> line = List.of(command.get(0), "--version");
-        try {
-            Process process = new ProcessBuilder(line)
-                    .redirectError(ProcessBuilder.Redirect.DISCARD)
-                    .start();
-            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            if (process.waitFor(VERSION_TIMEOUT_S, TimeUnit.SECONDS) && process.exitValue() == 0) {
-                return output.lines().findFirst().orElse("unknown version");
-            }
-        } catch (IOException e) {
-            throw new CommandException(String.valueOf(e.getMessage()));
-        }
-        throw new CommandException("'" + String.join(" ", line) + "' failed: is it " + name + "?");
+        String output = ServerProcess.outputOf(name, command.get(0), "--version");
+        return output.lines().findFirst().orElse("unknown version");
     }
 
     /** Runs a command of Rollcall in this process, and returns what it prints. */

@@ -17,7 +17,6 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +54,7 @@ final class RegistrationBenchmark implements Benchmark {
                 Cluster etcd = context.cluster(context.etcd(), nodes)) {
             rollcall.start();
             etcd.start();
-            int warmUp = (int) Math.min(WARM_UP, context.options().warmUp);
+            int warmUp = (int) Math.max(1, Math.min(WARM_UP, context.options().warmUp));
             BenchmarkContext.onBoth(0, rollcall, etcd, cluster -> {
                 register(cluster, false, warmUp);
                 if (hasLookup(cluster)) {
@@ -64,9 +63,9 @@ final class RegistrationBenchmark implements Benchmark {
             });
             for (int round = 1; round <= context.options().rounds; round++) {
                 BenchmarkContext.onBoth(round, rollcall, etcd, cluster -> {
-                    double[] watched = register(cluster, false, PER_ROUND);
+                    Percentiles watched = register(cluster, false, PER_ROUND);
                     add(cluster.product(), "a watch", watched, watches);
-                    double[] lookedUp = hasLookup(cluster) ? register(cluster, true, PER_ROUND) : watched;
+                    Percentiles lookedUp = hasLookup(cluster) ? register(cluster, true, PER_ROUND) : watched;
                     add(cluster.product(), "a lookup", lookedUp, lookups);
                 });
             }
@@ -87,17 +86,16 @@ final class RegistrationBenchmark implements Benchmark {
         return cluster.product().isRollcall();
     }
 
-    private void add(Product product, String seenBy, double[] sortedMs, Samples samples) {
-        double p50 = sortedMs[sortedMs.length / 2];
-        double p99 = sortedMs[sortedMs.length * 99 / 100];
-        samples.add(product, Metric.P50, p50);
-        samples.add(product, Metric.P99, p99);
+    private void add(Product product, String seenBy, Percentiles ms, Samples samples) {
+        samples.add(product, Metric.P50, ms.p50());
+        samples.add(product, Metric.P99, ms.p99());
         context.log(
-                "%d node(s), %s, by %-8s %-8s  p50 %.2f, p99 %.2f ms", nodes, NAME, seenBy, product.name(), p50, p99);
+                "%d node(s), %s, by %-8s %-8s  p50 %.2f, p99 %.2f ms",
+                nodes, NAME, seenBy, product.name(), ms.p50(), ms.p99());
     }
 
-    /** Registers one instance each of new services. Returns the sorted times in milliseconds. */
-    private double[] register(Cluster cluster, boolean lookup, int count) throws InterruptedException {
+    /** Registers one instance each of new services. Returns the times in milliseconds. */
+    private Percentiles register(Cluster cluster, boolean lookup, int count) throws InterruptedException {
         int leader = cluster.leader();
         // With three members or more, neither of the two is the leader.
         GrpcChannel writer = cluster.connect((leader + 1) % nodes);
@@ -118,8 +116,7 @@ final class RegistrationBenchmark implements Benchmark {
             writer.close();
             watcher.close();
         }
-        Arrays.sort(ms);
-        return ms;
+        return Percentiles.of(ms);
     }
 
     private static long untilWatch(GrpcChannel watcher, GrpcChannel writer, String service)

@@ -1,11 +1,5 @@
 package dev.rollcall.agent.bench.compare;
 
-import dev.rollcall.agent.bench.load.ConnectionPool;
-import dev.rollcall.agent.bench.load.Load;
-import dev.rollcall.agent.bench.load.LoadOptions;
-import dev.rollcall.agent.bench.load.LoadResult;
-import dev.rollcall.agent.bench.load.UnaryLoad;
-import dev.rollcall.agent.cli.CommandException;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
@@ -39,7 +33,7 @@ final class RestartBenchmark implements Benchmark {
             Product product = cluster.product();
             cluster.start();
             context.log("%s: putting %,d keys", product.name(), context.options().keys);
-            putKeys(cluster);
+            context.putKeys(cluster, context.options().keys, CLIENTS, CONNECTIONS);
             TimeUnit.SECONDS.sleep(SETTLE_S);
             memoryAfterPuts.add(product, Metric.MEMORY, cluster.residentMb());
             for (int trial = 1; trial <= restarts; trial++) {
@@ -67,17 +61,5 @@ final class RestartBenchmark implements Benchmark {
                 restartTimes.row(1, "restart with " + keys + " to ready", List.of(), restarts, failure),
                 memoryAfterPuts.row(1, "resident memory after putting " + keys, goals, 1, failure),
                 memoryAfterRestart.row(1, "resident memory after a restart with " + keys, goals, 1, failure));
-    }
-
-    private void putKeys(Cluster cluster) throws InterruptedException {
-        int keys = context.options().keys;
-        LoadOptions options = CompareOptions.load(CLIENTS, keys, keys, 0);
-        try (ConnectionPool connections = ConnectionPool.connect(context.client(), cluster.endpoints(), CONNECTIONS);
-                Load.Prepared puts = UnaryLoad.allKeys().prepare(connections, options)) {
-            LoadResult result = puts.run(context.progress("keys"));
-            if (result.failed() > 0) {
-                throw new CommandException(cluster.product().name() + " rejected puts: " + result.errors());
-            }
-        }
     }
 }

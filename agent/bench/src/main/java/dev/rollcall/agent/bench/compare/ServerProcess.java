@@ -68,20 +68,28 @@ final class ServerProcess implements AutoCloseable {
 
     /** Sends SIGSTOP: the kernel keeps the connections open and accepts new ones, but the process does not respond. */
     void pause() throws InterruptedException {
-        signal("-STOP");
+        outputOf("kill", "kill", "-STOP", Long.toString(pid()));
     }
 
     /** Sends SIGCONT. */
     void resume() throws InterruptedException {
-        signal("-CONT");
+        outputOf("kill", "kill", "-CONT", Long.toString(pid()));
     }
 
-    private void signal(String option) throws InterruptedException {
+    /** Runs a short command and returns its output. {@code expected} names the program in the error. */
+    static String outputOf(String expected, String... command) throws InterruptedException {
         try {
-            new ProcessBuilder("kill", option, Long.toString(pid())).start().waitFor();
+            Process process = new ProcessBuilder(command)
+                    .redirectError(ProcessBuilder.Redirect.DISCARD)
+                    .start();
+            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            if (process.waitFor(EXIT_TIMEOUT_S, TimeUnit.SECONDS) && process.exitValue() == 0) {
+                return output.strip();
+            }
         } catch (IOException e) {
-            throw new CommandException("cannot send a signal: " + e.getMessage());
+            throw new CommandException("cannot run " + expected + ": " + e.getMessage());
         }
+        throw new CommandException("'" + String.join(" ", command) + "' failed: is it " + expected + "?");
     }
 
     /** Sends SIGTERM and waits for the end. */

@@ -2,7 +2,6 @@ package dev.rollcall.agent.bench.compare;
 
 import dev.rollcall.agent.bench.compare.Datacenter.Agent;
 import dev.rollcall.agent.channel.GrpcClient;
-import dev.rollcall.agent.cli.CommandException;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -35,27 +34,23 @@ public final class SidecarBenchmark implements AutoCloseable {
      * @param seconds duration of the lookups before each measurement
      * @param log receives each step
      */
-    public String run(int instances, int seconds, Consumer<String> log) throws InterruptedException {
+    public String run(int instances, int seconds, Consumer<String> log) throws IOException, InterruptedException {
         voter.start();
-        try {
-            log.accept("an empty registry");
-            // An agent with 96 MiB cannot create the AppCDS archive, which an installation has.
-            start("archive", "").process().close();
-            agents.clear();
-            Agent first = start("first", SMALL);
-            use(seconds);
-            String empty = row("empty", first);
-            log.accept("registering " + instances + " instances");
-            CatalogBenchmark.register(voter, 0, instances);
-            Agent second = start("second", SMALL);
-            use(seconds);
-            String large = String.format(Locale.ROOT, "%,d instances", instances);
-            return "| Registry | Holds | Table, KiB | Anonymous memory, MiB |\n|---|---|---|---|\n" + empty
-                    + row(large + " at the agent's start", second)
-                    + row("grown to " + large + " while it ran", first);
-        } catch (IOException e) {
-            throw new CommandException("a lookup failed: " + e.getMessage());
-        }
+        log.accept("an empty registry");
+        // An agent with 96 MiB cannot create the AppCDS archive, which an installation has.
+        start("archive", "").process().close();
+        agents.clear();
+        Agent first = start("first", SMALL);
+        use(seconds);
+        String empty = row("empty", first);
+        log.accept("registering " + instances + " instances");
+        CatalogBenchmark.register(voter, 0, instances);
+        Agent second = start("second", SMALL);
+        use(seconds);
+        String large = String.format(Locale.ROOT, "%,d instances", instances);
+        return "| Registry | Holds | Table, KiB | Anonymous memory, MiB |\n|---|---|---|---|\n" + empty
+                + row(large + " at the agent's start", second)
+                + row("grown to " + large + " while it ran", first);
     }
 
     private Agent start(String name, String javaOptions) throws InterruptedException {

@@ -2,15 +2,9 @@ package dev.rollcall.agent.bench.compare;
 
 import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.channel.GrpcClient;
-import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.registry.model.Instance;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -94,15 +88,15 @@ public final class SubscriberBenchmark implements AutoCloseable {
                 Locale.ROOT,
                 "| %s | %.1f | %.1f | %.2f | %.1f | %.1f |%n",
                 name,
-                result.sortedMs()[result.sortedMs().length / 2],
-                result.sortedMs()[result.sortedMs().length * 99 / 100],
+                result.ms().p50(),
+                result.ms().p99(),
                 result.cpuUs() / 1_000,
                 result.cpuUs() / subscribers,
                 heapBytes / subscribers / 1_024);
     }
 
     /** @param cpuUs processor time per change */
-    private record Result(double[] sortedMs, double cpuUs) {}
+    private record Result(Percentiles ms, double cpuUs) {}
 
     private Result measure(GrpcChannel writer, Subscribers all, int changes) throws InterruptedException {
         double[] ms = new double[changes];
@@ -115,8 +109,7 @@ public final class SubscriberBenchmark implements AutoCloseable {
             TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
         }
         double usedUs = agent.cpuUs() - cpuUs;
-        Arrays.sort(ms);
-        return new Result(ms, usedUs / changes);
+        return new Result(Percentiles.of(ms), usedUs / changes);
     }
 
     private static Instance.Builder instance(int number) {
@@ -130,25 +123,11 @@ public final class SubscriberBenchmark implements AutoCloseable {
     /** Runs a full garbage collection in the agent and returns the size of the live objects. */
     private double liveHeapBytes() throws InterruptedException {
         Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
-        try {
-            Process process = new ProcessBuilder(
-                            jcmd.toString(), Long.toString(agent.member(0).pid()), "GC.class_histogram")
-                    .redirectError(ProcessBuilder.Redirect.DISCARD)
-                    .start();
-            double bytes = 0;
-            try (BufferedReader lines =
-                    new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.US_ASCII))) {
-                for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                    if (line.startsWith("Total")) {
-                        bytes = Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1));
-                    }
-                }
-            }
-            process.waitFor();
-            return bytes;
-        } catch (IOException e) {
-            throw new CommandException("cannot measure the heap: jcmd is part of a JDK: " + e.getMessage());
-        }
+        String pid = Long.toString(agent.member(0).pid());
+        String histogram =
+                ServerProcess.outputOf("jcmd, which is part of a JDK", jcmd.toString(), pid, "GC.class_histogram");
+        // The last line has the totals.
+        return Double.parseDouble(histogram.substring(histogram.lastIndexOf(' ') + 1));
     }
 
     @Override

@@ -1,9 +1,7 @@
 package dev.rollcall.agent.bench.load;
 
-import java.io.IOException;
+import dev.rollcall.agent.cli.BinaryPrintWriter;
 import java.io.PrintWriter;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Locale;
 
 /** A progress bar on the last line of a terminal, erased when the load is complete. */
@@ -22,17 +20,7 @@ public final class ProgressBar implements ProgressListener {
 
     /** Returns a bar if standard error is a terminal, else {@link ProgressListener#NONE}. */
     public static ProgressListener of(PrintWriter terminal, String unit) {
-        return isTerminal() ? new ProgressBar(terminal, unit) : NONE;
-    }
-
-    /** Java cannot tell whether standard error is a terminal; Linux can. */
-    private static boolean isTerminal() {
-        try {
-            String device = Files.readSymbolicLink(Path.of("/proc/self/fd/2")).toString();
-            return device.startsWith("/dev/pts/") || device.startsWith("/dev/tty") || device.equals("/dev/console");
-        } catch (IOException | UnsupportedOperationException e) {
-            return false;
-        }
+        return BinaryPrintWriter.isTerminal(2) ? new ProgressBar(terminal, unit) : NONE;
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.cli.run;
 
 import dev.rollcall.net.Backoff;
+import dev.rollcall.net.file.PrivateFiles;
 import io.vertx.core.transport.Transport;
 import java.io.File;
 import java.io.IOException;
@@ -8,14 +9,12 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -166,10 +165,8 @@ public final class OwnAgent implements Registration {
     }
 
     private void delete(Path directory) {
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
+        try {
+            PrivateFiles.deleteTree(directory);
         } catch (IOException | UncheckedIOException e) {
             report.accept("cannot delete " + directory + ": " + e.getMessage());
         }
