@@ -181,6 +181,7 @@ final class Discovery {
             LimitMetrics limits) {
         DiscoveryRoutes lists = new DiscoveryRoutes(
                 registry,
+                operations.registrar(),
                 catalog,
                 dns.serve(
                         registry.table(),

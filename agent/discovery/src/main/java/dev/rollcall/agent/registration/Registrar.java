@@ -29,6 +29,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -56,6 +57,13 @@ public final class Registrar {
         SERVICE,
         /** On this agent, among all services. The label of the instance derives from the name of the agent. */
         AGENT
+    }
+
+    /** How long a requested drain lasts. */
+    public enum Drain {
+        NONE,
+        UNTIL_RESTART,
+        LASTING
     }
 
     /** Creates the registrar of the agent with this name and zone. */
@@ -214,6 +222,36 @@ public final class Registrar {
                 .timeout(STORE_WAIT_MS, TimeUnit.MILLISECONDS)
                 .recover(failure ->
                         failure instanceof TimeoutException ? Future.succeededFuture() : Future.failedFuture(failure));
+    }
+
+    /**
+     * Starts or ends the drain of this agent's instances, and returns all that the caller may change.
+     *
+     * @param service a label; null for all services
+     * @param wait whether to wait for the drain delay
+     */
+    public Future<List<LocalService>> drain(Permit permit, @Nullable String service, Drain drain, boolean wait) {
+        LocalServices requested = services.as(permit.user());
+        Function<@Nullable String, Future<Void>> change = name -> switch (drain) {
+            case NONE -> requested.undrain(name);
+            case UNTIL_RESTART -> requested.drainUntilRestart(name, wait);
+            case LASTING -> wait ? requested.drainAndWait(name) : requested.drain(name);
+        };
+        Future<Void> changed = service == null
+                ? services.list().compose(all -> drainAll(permit, all, change))
+                : permit.require(List.of(service)).compose(owner -> change.apply(service));
+        return changed.compose(done -> services.list()).compose(all -> permit.requireAny(all, LocalViews::name));
+    }
+
+    private static Future<Void> drainAll(
+            Permit permit, List<LocalService> all, Function<@Nullable String, Future<Void>> change) {
+        List<String> names = all.stream().map(LocalViews::name).distinct().toList();
+        return permit.requireAffected(names)
+                .compose(permitted -> permit.ownsAgent())
+                // Another team may have registered a service since the check.
+                .compose(owner -> owner
+                        ? change.apply(null)
+                        : Future.all(names.stream().map(change).toList()).mapEmpty());
     }
 
     /** Starts or ends the maintenance mode of an instance of this agent. */

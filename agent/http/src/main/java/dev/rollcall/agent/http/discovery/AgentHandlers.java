@@ -10,6 +10,7 @@ import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.Parameters;
 import dev.rollcall.agent.http.Problem;
 import dev.rollcall.agent.http.request.ApiRequest;
+import dev.rollcall.agent.registration.Registrar;
 import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.local.DrainCancelledException;
@@ -17,7 +18,6 @@ import dev.rollcall.registry.local.Handover;
 import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.local.UnknownServiceException;
 import dev.rollcall.registry.table.EndpointTable;
-import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -25,8 +25,6 @@ import io.vertx.ext.web.RoutingContext;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /** Handlers for the local services of this agent: status, draining and handover. */
 final class AgentHandlers {
@@ -39,11 +37,19 @@ final class AgentHandlers {
     private final AgentView agent;
     private final Catalog catalog;
     private final Gate gate;
+    private final Registrar registrar;
     private final ListResponses responses;
 
     /** @param responses without a limit of its own */
-    AgentHandlers(Registry registry, AgentView agent, Catalog catalog, ListResponses responses, Gate gate) {
+    AgentHandlers(
+            Registry registry,
+            Registrar registrar,
+            AgentView agent,
+            Catalog catalog,
+            ListResponses responses,
+            Gate gate) {
         this.gate = gate;
+        this.registrar = registrar;
         this.responses = responses;
         this.services = registry.services();
         this.table = registry.table();
@@ -81,34 +87,13 @@ final class AgentHandlers {
         }
         boolean wait = Parameters.exactFlag(context, "wait");
         String service = body.has("service") ? Labels.of(body.text("service")) : null;
-        boolean undo = body.flag("undo");
-        boolean untilRestart = body.flag("untilRestart");
-        Permit permit = Permit.of(ApiRequest.of(context));
-        LocalServices requested = services.as(permit.user());
-        Future<List<String>> affected = service != null
-                ? Future.succeededFuture(List.of(service))
-                : services.list().map(all -> all.stream().map(LocalViews::name).toList());
-        Function<@Nullable String, Future<Void>> change = name -> {
-            if (undo) {
-                return requested.undrain(name);
-            }
-            if (untilRestart) {
-                return requested.drainUntilRestart(name, wait);
-            }
-            return wait ? requested.drainAndWait(name) : requested.drain(name);
-        };
-        affected.compose(names -> (service != null ? permit.require(names) : permit.requireAffected(names))
-                        .compose(owner -> service != null ? Future.succeededFuture(true) : permit.ownsAgent())
-                        // Another team may have registered a service since the check.
-                        .compose(asRequested -> asRequested
-                                ? change.apply(service)
-                                : Future.all(names.stream()
-                                                .distinct()
-                                                .map(change)
-                                                .toList())
-                                        .<Void>mapEmpty()))
-                .compose(ignored -> services.list())
-                .compose(all -> permit.requireAny(all, LocalViews::name))
+        Registrar.Drain kind = body.flag("untilRestart") ? Registrar.Drain.UNTIL_RESTART : Registrar.Drain.LASTING;
+        registrar
+                .drain(
+                        Permit.of(ApiRequest.of(context)),
+                        service,
+                        body.flag("undo") ? Registrar.Drain.NONE : kind,
+                        wait)
                 .onSuccess(local -> DiscoveryRoutes.json(context, ResponseBodies.drained(local)))
                 .onFailure(cause -> sendError(context, cause));
     }
@@ -119,12 +104,9 @@ final class AgentHandlers {
             throw RequestBody.invalid("send the body {\"for\":\"60s\"}, {\"undo\":true}, or none");
         }
         Duration time = body.duration("for", Handover.DEFAULT_TIME);
-        Permit permit = Permit.of(ApiRequest.of(context));
-        permit.ownsAgent()
+        Permit.of(ApiRequest.of(context))
+                .requireAgent()
                 .compose(owner -> {
-                    if (!owner) {
-                        throw permit.notOwnerOfAgent();
-                    }
                     JsonObject result = JsonObject.of("agent", agent.id());
                     return body.flag("undo")
                             ? services.handover().cancel().map(result)

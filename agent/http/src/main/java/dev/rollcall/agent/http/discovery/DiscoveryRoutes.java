@@ -20,13 +20,13 @@ import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.agent.http.request.VoterClient;
+import dev.rollcall.agent.registration.Registrar;
 import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.dns.DnsAnswer;
 import dev.rollcall.registry.dns.DnsResolver;
 import dev.rollcall.registry.dns.DnsZone;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import io.netty.handler.codec.dns.DnsRecordType;
@@ -103,13 +103,19 @@ public final class DiscoveryRoutes {
     }
 
     public DiscoveryRoutes(
-            Registry registry, Catalog catalog, DnsResolver dns, AgentView agent, Limits limits, Gate gate) {
+            Registry registry,
+            Registrar registrar,
+            Catalog catalog,
+            DnsResolver dns,
+            AgentView agent,
+            Limits limits,
+            Gate gate) {
         this.gate = gate;
         this.lookup = registry.table();
         this.losses = new LossConfirmationHandler(registry.table());
         this.catalog = catalog;
         this.dns = dns;
-        this.agent = new AgentHandlers(registry, agent, catalog, lookups, gate);
+        this.agent = new AgentHandlers(registry, registrar, agent, catalog, lookups, gate);
         this.limits = limits;
         this.lists = new ListResponses(limits.lists());
     }
@@ -424,10 +430,8 @@ public final class DiscoveryRoutes {
     }
 
     private static void fail(RoutingContext context) {
-        if (context.failure() instanceof InvalidServiceException invalid) {
-            Problem.send(context, 400, String.valueOf(invalid.getMessage()));
-        } else
-            RequestFailures.respond(
-                    context, DiscoveryErrors.ofQuery(context.failure()), AgentHandlers.MAX_BODY_BYTES, Problem::send);
+
+        RequestFailures.respond(
+                context, DiscoveryErrors.ofQuery(context.failure()), AgentHandlers.MAX_BODY_BYTES, Problem::send);
     }
 }

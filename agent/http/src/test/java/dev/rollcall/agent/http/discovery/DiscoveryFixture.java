@@ -9,11 +9,14 @@ import dev.rollcall.agent.grpc.ServerTransport;
 import dev.rollcall.agent.http.discovery.DiscoveryRoutes.Limits;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.agent.net.HostResolver;
+import dev.rollcall.agent.registration.Registrar;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.dns.DnsResolver;
 import dev.rollcall.registry.dns.DnsZone;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.local.InstanceRequests;
 import dev.rollcall.registry.local.LocalServicesOptions;
+import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
@@ -99,6 +102,12 @@ final class DiscoveryFixture implements AutoCloseable {
         DnsResolver dns = new DnsResolver(new DnsZone(DnsZone.DEFAULT_DOMAIN), registry.table(), 0);
         routes = new DiscoveryRoutes(
                 registry,
+                new Registrar(
+                        registry,
+                        new InstanceRequests(
+                                new EventLoopExecutor(vertx), store, registry.services(), registry.table()),
+                        "n1",
+                        ""),
                 catalog,
                 dns,
                 new AgentView("n1", "client", () -> upstream),
