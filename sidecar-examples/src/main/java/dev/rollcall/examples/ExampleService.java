@@ -35,20 +35,16 @@ public final class ExampleService {
         Flags flags = Flags.parse(List.of(args), Set.of("name", "id", "port"), Set.of());
         String name = flags.text("name");
         Vertx vertx = Vertx.vertx();
-        ExampleService service = new ExampleService(vertx, name, flags.text("id", name + "-1"));
-        HttpServer server = service.listen(flags.number("port", 8080));
+        String id = flags.text("id", name + "-1");
+        HttpServer server = start(vertx, name, id, flags.number("port", 8080));
         ShutdownHook.run(() -> server.shutdown(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS));
-        System.out.println(service.id + " is listening on port " + server.actualPort());
+        System.out.println(id + " is listening on port " + server.actualPort());
     }
 
     /** Starts a service in this process, for tests. Port 0 selects a free port. */
     static HttpServer start(Vertx vertx, String name, String id, int port) throws TimeoutException {
-        return new ExampleService(vertx, name, id).listen(port);
-    }
-
-    private HttpServer listen(int port) throws TimeoutException {
         return vertx.createHttpServer()
-                .requestHandler(this::handle)
+                .requestHandler(new ExampleService(vertx, name, id)::handle)
                 .listen(port, "127.0.0.1")
                 .await(10, TimeUnit.SECONDS);
     }

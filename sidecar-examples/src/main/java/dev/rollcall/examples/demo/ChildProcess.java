@@ -15,23 +15,17 @@ final class ChildProcess {
     private final Process process;
     private volatile boolean paused;
 
-    private ChildProcess(String name, Path log, Process process) {
-        this.name = name;
-        this.log = log;
-        this.process = process;
-    }
-
     /** Starts a command in a directory, and appends its output to a log file there. */
-    static ChildProcess start(String name, List<String> command, Path directory) {
-        Path log = directory.resolve(name + ".log");
+    ChildProcess(String name, List<String> command, Path directory) {
+        this.name = name;
+        this.log = directory.resolve(name + ".log");
         ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
         // The user's variables could name the data directory or the members of a real cluster.
         builder.environment().keySet().removeIf(variable -> variable.matches("(ROLLCALL|ETCD|ETCDCTL)_.*"));
         try {
-            Process process = builder.redirectErrorStream(true)
+            this.process = builder.redirectErrorStream(true)
                     .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
                     .start();
-            return new ChildProcess(name, log, process);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot start " + name, e);
         }

@@ -71,7 +71,7 @@ final class DemoProcesses {
         command.add("-Djava.io.tmpdir=" + directory);
         command.addAll(program);
         command.addAll(arguments);
-        ChildProcess child = ChildProcess.start(name, command, directory);
+        ChildProcess child = new ChildProcess(name, command, directory);
         started.add(child);
         return child;
     }
