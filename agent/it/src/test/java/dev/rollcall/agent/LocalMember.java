@@ -37,7 +37,7 @@ final class LocalMember implements AutoCloseable {
                 "the member list contains the name and URLs",
                 () -> role.member().state().members().rows().get(0).started());
         ReadinessGate gate = new ReadinessGate();
-        gate.open(EtcdGrpcService.of(role.backend(), config.limits().maxRequestBytes(), false, calls));
+        gate.open(EtcdGrpcService.of(role.backend(), config.limits().maxRequestBytes(), false, calls, others -> {}));
         ClientConnections connections =
                 new ClientConnections(100, new ClientMemoryLimiter(vertx, ClientMemoryLimiter.Limits.DEFAULT, 1));
         GatewayRoutes gateway =

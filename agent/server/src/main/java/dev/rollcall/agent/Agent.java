@@ -154,7 +154,7 @@ public final class Agent {
         this.ownAddresses = Discovery.ownAddresses(config);
         this.ports = new ClientPorts(vertx, config, loops, connections);
         addPorts();
-        new CertificateRefresh(vertx, config).start(metrics);
+        CertificateRefresh.start(vertx, config.tls().all(), config.files(), metrics);
         this.dns = new DnsServer(config.discovery().dns(), metrics);
         this.reloader = new Reloader(vertx, config.discovery().source(), metrics);
     }

@@ -9,10 +9,10 @@ import dev.rollcall.agent.channel.ResponseListener;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.agent.tls.CertificateAuthority;
+import dev.rollcall.agent.tls.CertificateDirectory;
 import dev.rollcall.agent.tls.FullHandshakes;
 import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.agent.tls.TlsSettings;
-import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
@@ -64,10 +64,6 @@ public final class AppCdsTraining {
     /** First argument of the child process that runs the store for a client agent. */
     private static final String STORE = "store";
 
-    private static final String CA_FILE = "ca.crt";
-    private static final String CERTIFICATE_FILE = "training.crt";
-    private static final String KEY_FILE = "training.key";
-
     private AppCdsTraining() {}
 
     /**
@@ -91,10 +87,7 @@ public final class AppCdsTraining {
         List<String> voterFlags = voterFlags(directory, url(clientPort), url(peerPort));
         boolean trained = switch (args[0]) {
             case "client" -> client(voterFlags, directory, clientPort, otherPort, dnsPort);
-            case "tls" ->
-                runUntilReady(tlsFlags(directory, clientPort, peerPort, otherPort), clientPort, dnsPort)
-                        && canEncrypt(directory, otherPort)
-                        && canEncrypt(directory, peerPort);
+            case "tls" -> tls(directory, clientPort, peerPort, otherPort, dnsPort);
             case "aot" -> runUntilReady(voterFlags, clientPort, dnsPort) && canServeLoad(clientPort);
             default -> runUntilReady(voterFlags, clientPort, dnsPort);
         };
@@ -131,24 +124,20 @@ public final class AppCdsTraining {
                 "--initial-cluster=training=" + peerUrl);
     }
 
-    private static List<String> tlsFlags(Path directory, int clientPort, int peerPort, int tlsPort) throws IOException {
+    private static boolean tls(Path directory, int clientPort, int peerPort, int tlsPort, int dnsPort)
+            throws IOException, InterruptedException {
         CertificateAuthority.Validity validity = CertificateAuthority.Validity.of(Duration.ofDays(1));
-        CertificateAuthority authority = CertificateAuthority.create("training", validity);
-        CertificateAuthority.Issued issued =
-                authority.issue("member", CertificateAuthority.Use.PEER, List.of("127.0.0.1"), validity);
-        Path ca = Files.writeString(directory.resolve(CA_FILE), authority.pem().certificate());
-        Path certificate = Files.writeString(directory.resolve(CERTIFICATE_FILE), issued.certificate());
-        Path key = Files.writeString(directory.resolve(KEY_FILE), issued.key());
+        CertificateDirectory authority = CertificateDirectory.open(directory, "ca", validity);
+        var keys = authority.issue("training", "member", CertificateAuthority.Use.PEER, List.of("127.0.0.1"), validity);
         List<String> flags = new ArrayList<>(voterFlags(
                 directory, url(clientPort) + ",https://127.0.0.1:" + tlsPort, "https://127.0.0.1:" + peerPort));
-        flags.addAll(List.of(
-                "--cert-file=" + certificate,
-                "--key-file=" + key,
-                "--trusted-ca-file=" + ca,
-                "--peer-cert-file=" + certificate,
-                "--peer-key-file=" + key,
-                "--peer-trusted-ca-file=" + ca));
-        return flags;
+        for (String prefix : List.of("--", "--peer-")) {
+            flags.add(prefix + "cert-file=" + keys.certificate());
+            flags.add(prefix + "key-file=" + keys.key());
+            flags.add(prefix + "trusted-ca-file=" + authority.caFile());
+        }
+        var files = new TlsSettings.Files(null, keys, authority.caFile(), null);
+        return runUntilReady(flags, clientPort, dnsPort) && canEncrypt(files, tlsPort) && canEncrypt(files, peerPort);
     }
 
     private static boolean client(List<String> voterFlags, Path directory, int voterPort, int port, int dnsPort)
@@ -275,23 +264,19 @@ public final class AppCdsTraining {
         public void run() {
             ByteString key =
                     ByteString.copyFromUtf8("k" + ThreadLocalRandom.current().nextInt(REQUESTS));
-            PutRequest put = PutRequest.newBuilder()
-                    .setKey(key)
-                    .setValue(ByteString.copyFrom(new byte[256]))
-                    .build();
+            RequestOp put = TxnParts.put(key, ByteString.copyFrom(new byte[256]), 0);
+            RequestOp get = TxnParts.get(RangeRequest.newBuilder().setKey(key));
             switch (sent++ % 4) {
-                case 0 ->
-                    send(EtcdMethod.RANGE, RangeRequest.newBuilder().setKey(key).build());
+                case 0 -> send(EtcdMethod.RANGE, get.getRequestRange());
                 case 1 ->
                     send(
                             EtcdMethod.TXN,
                             TxnRequest.newBuilder()
                                     .addCompare(TxnParts.modifiedAt(key, 0))
-                                    .addSuccess(RequestOp.newBuilder().setRequestPut(put))
-                                    .addFailure(TxnParts.get(
-                                            RangeRequest.newBuilder().setKey(key)))
+                                    .addSuccess(put)
+                                    .addFailure(get)
                                     .build());
-                default -> send(EtcdMethod.PUT, put);
+                default -> send(EtcdMethod.PUT, put.getRequestPut());
             }
         }
 
@@ -344,11 +329,7 @@ public final class AppCdsTraining {
     }
 
     /** Whether a TLS handshake with a port succeeds. Members connect to each other in the same way. */
-    private static boolean canEncrypt(Path directory, int port) throws IOException, InterruptedException {
-        var keys = new TlsSettings.KeyFiles(
-                directory.resolve(CERTIFICATE_FILE).toString(),
-                directory.resolve(KEY_FILE).toString());
-        var files = new TlsSettings.Files(null, keys, directory.resolve(CA_FILE).toString(), null);
+    private static boolean canEncrypt(TlsSettings.Files files, int port) throws IOException, InterruptedException {
         TlsCredentials credentials = TlsCredentials.of(
                 "training", new TlsSettings(files, TlsSettings.Verification.OF_SERVERS, TlsSettings.Protocols.DEFAULT));
         CompletableFuture<NetSocket> connected = Vertx.vertx()

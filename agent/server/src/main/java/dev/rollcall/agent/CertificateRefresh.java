@@ -1,7 +1,6 @@
 package dev.rollcall.agent;
 
 import dev.rollcall.agent.base.WatchedFile;
-import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.tls.TlsCredentials;
 import io.vertx.core.Vertx;
@@ -11,17 +10,9 @@ import java.util.List;
 final class CertificateRefresh {
     private static final long INTERVAL_MS = 1_000;
 
-    private final Vertx vertx;
-    private final List<TlsCredentials> all;
-    private final List<WatchedFile<?>> files;
+    private CertificateRefresh() {}
 
-    CertificateRefresh(Vertx vertx, AgentConfig config) {
-        this.vertx = vertx;
-        this.all = config.tls().all();
-        this.files = config.files();
-    }
-
-    void start(Metrics metrics) {
+    static void start(Vertx vertx, List<TlsCredentials> all, List<WatchedFile<?>> files, Metrics metrics) {
         for (TlsCredentials credentials : all) {
             if (!Double.isNaN(credentials.daysUntilExpiry())) {
                 metrics.gauge(
@@ -39,17 +30,17 @@ final class CertificateRefresh {
             }
         }
         if (!all.isEmpty() || !files.isEmpty()) {
-            refresh();
+            refresh(vertx, all, files);
         }
     }
 
     /** The next check begins after this one, which a slow file system can delay. */
-    private void refresh() {
+    private static void refresh(Vertx vertx, List<TlsCredentials> all, List<WatchedFile<?>> files) {
         vertx.executeBlocking(() -> {
                     all.forEach(TlsCredentials::refresh);
                     files.forEach(WatchedFile::refresh);
                     return all;
                 })
-                .onComplete(done -> vertx.setTimer(INTERVAL_MS, id -> refresh()));
+                .onComplete(done -> vertx.setTimer(INTERVAL_MS, id -> refresh(vertx, all, files)));
     }
 }

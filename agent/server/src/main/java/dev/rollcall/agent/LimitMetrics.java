@@ -250,7 +250,7 @@ final class LimitMetrics {
         metrics.gauge(
                 "rollcall_keepalive_streams",
                 "Open lease keep-alive streams.",
-                () -> backend.openStreams().keepAliveStreams());
+                backend.openStreams().keepAliveStreams::sum);
         metrics.gauge(
                 "rollcall_stream_bytes",
                 "Memory of watches and of pending lease renewals.",

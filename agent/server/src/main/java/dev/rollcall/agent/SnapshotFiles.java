@@ -77,18 +77,9 @@ final class SnapshotFiles {
 
     private SnapshotFiles() {}
 
-    /** An error of the command line; the process exits with code 2. */
-    private static final class UsageException extends Exception {
-        private static final long serialVersionUID = 1;
-
-        UsageException(String message) {
-            super(message);
-        }
-    }
-
     /** The file that a command works on, and the values of its flags by name. */
     private record Arguments(Path file, Map<String, String> flags) {
-        static Arguments parse(List<String> words, Set<String> known) throws UsageException {
+        static Arguments parse(List<String> words, Set<String> known) throws ConfigException {
             String file = null;
             Map<String, String> flags = new LinkedHashMap<>();
             boolean options = true;
@@ -101,7 +92,7 @@ final class SnapshotFiles {
                 }
                 if (!options || !word.startsWith("-")) {
                     if (file != null) {
-                        throw new UsageException("unexpected argument '" + word + "'");
+                        throw new ConfigException("unexpected argument '" + word + "'");
                     }
                     file = word;
                     continue;
@@ -109,43 +100,43 @@ final class SnapshotFiles {
                 int equals = word.indexOf('=');
                 String name = (equals < 0 ? word : word.substring(0, equals)).replaceFirst("^--?", "");
                 if (!known.contains(name)) {
-                    throw new UsageException("unknown option '" + word + "'");
+                    throw new ConfigException("unknown option '" + word + "'");
                 }
                 if (equals < 0 && SWITCHES.contains(name)) {
                     flags.put(name, "true");
                     continue;
                 }
                 if (equals < 0 && ++i == words.size()) {
-                    throw new UsageException(word + " needs a value");
+                    throw new ConfigException(word + " needs a value");
                 }
                 flags.put(name, equals < 0 ? words.get(i) : word.substring(equals + 1));
             }
             if (file == null) {
-                throw new UsageException("name the file of the snapshot");
+                throw new ConfigException("name the file of the snapshot");
             }
             return new Arguments(Path.of(file), flags);
         }
 
         /** Removes a switch from the flags and returns whether it is on. */
-        boolean takeSwitch(String name) throws UsageException {
+        boolean takeSwitch(String name) throws ConfigException {
             String value = Objects.requireNonNullElse(flags.remove(name), "false");
             Boolean on = Booleans.parse(value);
             if (on == null) {
-                throw new UsageException("--" + name + ": '" + value + "' is neither true nor false");
+                throw new ConfigException("--" + name + ": '" + value + "' is neither true nor false");
             }
             return on;
         }
 
         /** Removes the flags that change the revision and returns by how much it is increased. */
-        long takeBump() throws UsageException {
+        long takeBump() throws ConfigException {
             String value = Objects.requireNonNullElse(flags.remove(BUMP), "0");
             long bump = value.matches("[0-9]{1,18}") ? Long.parseLong(value) : -1;
             if (bump < 0 || bump >= SavedSnapshot.MAX_REVISION) {
-                throw new UsageException(
+                throw new ConfigException(
                         "--" + BUMP + ": '" + value + "' is not a number below " + SavedSnapshot.MAX_REVISION);
             }
             if (takeSwitch(MARK_COMPACTED) != (bump > 0)) {
-                throw new UsageException("--" + MARK_COMPACTED + " and a --" + BUMP + " above 0 need each other");
+                throw new ConfigException("--" + MARK_COMPACTED + " and a --" + BUMP + " above 0 need each other");
             }
             return bump;
         }
@@ -182,7 +173,7 @@ final class SnapshotFiles {
             out.append(status ? status(words, progress, err) : restore(words, progress, err))
                     .append('\n');
             return 0;
-        } catch (UsageException e) {
+        } catch (ConfigException e) {
             err.append("rollcall: " + e.getMessage() + ", see rollcall snapshot " + (status ? "status" : "restore")
                     + " --help\n");
             return Main.USAGE;
@@ -197,13 +188,13 @@ final class SnapshotFiles {
     }
 
     private static String status(List<String> words, Progress progress, Appendable err)
-            throws UsageException, IOException {
+            throws ConfigException, IOException {
         Arguments arguments = Arguments.parse(words, STATUS_FLAGS);
         @Nullable String format = null;
         for (String value : arguments.flags().values()) {
             format = value.toLowerCase(Locale.ROOT);
             if (!format.equals("json") && !format.equals("table")) {
-                throw new UsageException("unknown format '" + format + "'");
+                throw new ConfigException("unknown format '" + format + "'");
             }
         }
         SavedSnapshot snapshot = SavedSnapshot.open(arguments.file(), true, progress);
@@ -250,19 +241,14 @@ final class SnapshotFiles {
     }
 
     private static String restore(List<String> words, Progress progress, Appendable err)
-            throws UsageException, IOException {
+            throws ConfigException, IOException {
         Arguments arguments = Arguments.parse(words, RESTORE_FLAGS);
         long bump = arguments.takeBump();
         boolean replace = arguments.takeSwitch(REPLACE);
         boolean checkHash = !arguments.takeSwitch(SKIP_HASH);
-        RestoreFlags member;
-        try {
-            member = RestoreFlags.read(arguments.flags().entrySet().stream()
-                    .map(flag -> "--" + flag.getKey() + "=" + flag.getValue())
-                    .toList());
-        } catch (ConfigException e) {
-            throw new UsageException(e.line());
-        }
+        RestoreFlags member = RestoreFlags.read(arguments.flags().entrySet().stream()
+                .map(flag -> "--" + flag.getKey() + "=" + flag.getValue())
+                .toList());
         SavedSnapshot snapshot = SavedSnapshot.open(arguments.file(), checkHash, progress);
         EtcdSnapshot etcd = snapshot.etcd();
         if (etcd != null && checkHash && !etcd.hasHash()) {

@@ -98,7 +98,7 @@ final class VoterRole implements AgentRole {
         EtcdMetrics etcd = new EtcdMetrics(metrics);
         etcd.register(member);
         OpenStreams open = backend.openStreams();
-        etcd.watches(open::watchStreams, open::watchers, backend::slowWatchers, open::events);
+        etcd.watches(open.watchStreams::sum, open.watchers::sum, backend::slowWatchers, open.events::sum);
         LimitMetrics limits = new LimitMetrics(metrics);
         limits.member(member);
         limits.snapshots(member.snapshotCounts());

@@ -66,7 +66,8 @@ class StalledForwardedCallsTest {
 
     private Endpoint serve() {
         ReadinessGate gate = new ReadinessGate();
-        gate.open(EtcdGrpcService.of(new MemoryBackend(), 1_572_864, false, new GrpcMetrics(new Metrics())));
+        gate.open(EtcdGrpcService.of(
+                new MemoryBackend(), 1_572_864, false, new GrpcMetrics(new Metrics()), others -> {}));
         List<SocketAddress> address = List.of(SocketAddress.inetSocketAddress(0, "127.0.0.1"));
         GrpcServer member = ServerFixture.await(GrpcServer.listen(
                 server.vertx(),

@@ -25,11 +25,7 @@ public final class Histogram {
      */
     public static double[] doubling(double first, int count) {
         double[] bounds = new double[count];
-        double bound = first;
-        for (int i = 0; i < count; i++) {
-            bounds[i] = bound;
-            bound *= 2;
-        }
+        Arrays.setAll(bounds, i -> Math.scalb(first, i));
         return bounds;
     }
 

@@ -23,16 +23,7 @@ public final class Metrics {
     /** Content type of {@link #page}. */
     public static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
-    private static final class Family {
-        private final String help;
-        private final String type;
-        private final Map<String, Object> series = new ConcurrentSkipListMap<>();
-
-        private Family(String help, String type) {
-            this.help = help;
-            this.type = type;
-        }
-    }
+    private record Family(String help, String type, Map<String, Object> series) {}
 
     private final Map<String, Family> families;
     private final JvmMetrics jvm;
@@ -163,7 +154,7 @@ public final class Metrics {
     }
 
     private Map<String, Object> family(String name, String help, String type) {
-        Family family = families.computeIfAbsent(name, key -> new Family(help, type));
+        Family family = families.computeIfAbsent(name, key -> new Family(help, type, new ConcurrentSkipListMap<>()));
         if (!family.type.equals(type)) {
             throw new IllegalArgumentException(name + " is a " + family.type + ", not a " + type);
         }

@@ -20,12 +20,17 @@ final class ProcessMetrics {
 
     static void bind(Metrics metrics) {
         metrics.gauge(
-                "process_resident_memory_bytes", "Memory of the process that is in RAM.", () -> statusBytes("VmRSS:"));
-        metrics.gauge("process_virtual_memory_bytes", "Address space of the process.", () -> statusBytes("VmSize:"));
+                "process_resident_memory_bytes",
+                "Memory of the process that is in RAM.",
+                () -> 1024 * number(STATUS, "VmRSS:"));
+        metrics.gauge(
+                "process_virtual_memory_bytes",
+                "Address space of the process.",
+                () -> 1024 * number(STATUS, "VmSize:"));
         metrics.gauge(
                 "process_virtual_memory_max_bytes",
                 "Address space limit of the process; 2^64 if there is none.",
-                ProcessMetrics::maxAddressSpace);
+                () -> number(LIMITS, ADDRESS_SPACE));
         metrics.gauge(
                 "process_start_time_seconds",
                 "When the process started, in seconds since 1970.",
@@ -67,13 +72,13 @@ final class ProcessMetrics {
         return bean instanceof com.sun.management.UnixOperatingSystemMXBean unix ? reading.applyAsDouble(unix) : 0;
     }
 
-    /** Returns the soft limit, which is the first number in its line. */
-    private static double maxAddressSpace() {
+    /** Returns the first number after a key: the size in {@code VmRSS: 123456 kB}, or a soft limit. 0 if the file does not exist. */
+    private static double number(Path file, String key) {
         try {
-            for (String line : Files.readAllLines(LIMITS)) {
-                if (line.startsWith(ADDRESS_SPACE)) {
-                    String soft = line.substring(ADDRESS_SPACE.length()).strip().split(" ", 2)[0];
-                    return soft.equals("unlimited") ? Math.pow(2, 64) : Double.parseDouble(soft);
+            for (String line : Files.readAllLines(file)) {
+                if (line.startsWith(key)) {
+                    String first = line.substring(key.length()).strip().split(" ", 2)[0];
+                    return first.equals("unlimited") ? Math.pow(2, 64) : Double.parseDouble(first);
                 }
             }
         } catch (IOException | NumberFormatException notLinux) {
@@ -96,20 +101,5 @@ final class ProcessMetrics {
         } catch (IOException | NumberFormatException notLinux) {
             return 0;
         }
-    }
-
-    /** Returns the value of a line such as {@code VmRSS:     123456 kB} in bytes; 0 if the file does not exist. */
-    private static double statusBytes(String key) {
-        try {
-            for (String line : Files.readAllLines(STATUS)) {
-                if (line.startsWith(key)) {
-                    String kib = line.substring(key.length()).replace("kB", "").strip();
-                    return Double.parseDouble(kib) * 1024;
-                }
-            }
-        } catch (IOException | NumberFormatException notLinux) {
-            return 0;
-        }
-        return 0;
     }
 }

@@ -153,7 +153,7 @@ public final class HostAddress {
         }
     }
 
-    private static @Nullable InetAddress address(String literal) {
+    static @Nullable InetAddress address(String literal) {
         byte[] address = NetUtil.createByteArrayFromIpAddressString(literal);
         try {
             return address == null ? null : InetAddress.getByAddress(address);

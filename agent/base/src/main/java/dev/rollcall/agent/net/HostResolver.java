@@ -1,9 +1,8 @@
 package dev.rollcall.agent.net;
 
+import dev.rollcall.agent.store.ContextLoop;
 import io.netty.util.NetUtil;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.WorkerExecutor;
 import io.vertx.core.dns.AddressResolverOptions;
@@ -111,10 +110,7 @@ public final class HostResolver {
 
     /** Returns the addresses of a host name, in a later task of the caller's context. */
     public Future<List<InetAddress>> resolveName(String host) {
-        Context context = vertx.getOrCreateContext();
-        Promise<List<InetAddress>> resolved = Promise.promise();
-        addresses(host).onComplete(done -> context.runOnContext(v -> resolved.handle(done)));
-        return resolved.future();
+        return ContextLoop.completeOn(vertx.getOrCreateContext(), addresses(host));
     }
 
     /**

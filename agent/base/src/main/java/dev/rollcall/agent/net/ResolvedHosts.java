@@ -3,7 +3,6 @@ package dev.rollcall.agent.net;
 import io.netty.util.NetUtil;
 import io.vertx.core.Future;
 import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -53,12 +52,7 @@ public final class ResolvedHosts {
 
     /** Parses an IP address. Returns null if it is invalid or has a scope, which holds on one host only. */
     public static @Nullable InetAddress literal(String address) {
-        byte[] bytes = address.indexOf('%') < 0 ? NetUtil.createByteArrayFromIpAddressString(address) : null;
-        try {
-            return bytes == null ? null : InetAddress.getByAddress(bytes);
-        } catch (UnknownHostException wrongLength) {
-            throw new IllegalStateException(wrongLength);
-        }
+        return address.indexOf('%') < 0 ? HostAddress.address(address) : null;
     }
 
     /** Looks up the new names among these addresses, and forgets all others. Returns whether a name is new. */

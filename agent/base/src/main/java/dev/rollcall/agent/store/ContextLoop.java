@@ -2,6 +2,8 @@ package dev.rollcall.agent.store;
 
 import dev.rollcall.net.store.EventLoop;
 import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.random.RandomGenerator;
 
@@ -10,6 +12,13 @@ public record ContextLoop(Context context) implements EventLoop {
     /** Usable from every thread, unlike a stored {@link ThreadLocalRandom}. */
     private static final RandomGenerator RANDOM =
             () -> ThreadLocalRandom.current().nextLong();
+
+    /** Passes on the outcome of a future in a later task of a context, whichever thread completes it. */
+    public static <T> Future<T> completeOn(Context context, Future<T> future) {
+        Promise<T> outcome = Promise.promise();
+        future.onComplete(result -> context.runOnContext(v -> outcome.handle(result)));
+        return outcome.future();
+    }
 
     @Override
     public void run(Runnable task) {

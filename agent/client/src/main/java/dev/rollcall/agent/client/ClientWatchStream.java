@@ -36,7 +36,7 @@ public final class ClientWatchStream implements StreamSink {
     private final Promise<Void> created = Promise.promise();
     private long pendingBytes;
     private long nextRevision;
-    private @Nullable StreamCall stream;
+    private StreamCall stream = StreamCall.CLOSED;
     private boolean ended;
 
     /**
@@ -160,17 +160,15 @@ public final class ClientWatchStream implements StreamSink {
         ended = true;
         pending.clear();
         StreamCall open = stream;
-        if (open != null) {
-            stream = null;
-            open.cancel();
-        }
+        stream = StreamCall.CLOSED;
+        open.cancel();
     }
 
     @Override
     public void end(@Nullable EtcdException error) {
         if (!ended) {
             ended = true;
-            stream = null;
+            stream = StreamCall.CLOSED;
             listener.closed(error == null ? new EtcdException(GrpcStatus.UNAVAILABLE, "watch stream closed") : error);
         }
     }

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.client;
 
+import dev.rollcall.agent.store.ContextLoop;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.http.HttpConnection;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -27,11 +27,7 @@ final class ConnectionGate {
             checked = connection;
             result = check.get();
         }
-        Promise<Void> passed = Promise.promise();
-        result.onComplete(
-                admitted -> caller.runOnContext(v -> passed.complete()),
-                cause ->
-                        caller.runOnContext(v -> passed.fail(new UnsentException(String.valueOf(cause.getMessage())))));
-        return passed.future();
+        return ContextLoop.completeOn(caller, result)
+                .recover(cause -> Future.failedFuture(new UnsentException(String.valueOf(cause.getMessage()))));
     }
 }

@@ -172,9 +172,7 @@ final class EndpointConnector {
 
     private Future<Connection> connect() {
         Context context = vertx.getOrCreateContext();
-        Promise<Connection> opened = Promise.promise();
-        sharedAttempt(context).onComplete(done -> context.runOnContext(v -> opened.handle(done)));
-        return opened.future();
+        return ContextLoop.completeOn(context, sharedAttempt(context));
     }
 
     private synchronized Future<Connection> sharedAttempt(Context context) {

@@ -116,7 +116,7 @@ final class HedgedKeepAlive implements StreamCall {
     public void halfClose() {
         if (!closed && !halfClosed) {
             halfClosed = true;
-            List.copyOf(lanes).forEach(lane -> lane.call().halfClose());
+            List.copyOf(lanes).forEach(lane -> lane.call.halfClose());
         }
     }
 
@@ -135,9 +135,7 @@ final class HedgedKeepAlive implements StreamCall {
         }
         preferred = now;
         if (lanes.get(0).round.last() != now) {
-            Lane left = lanes.remove(0);
-            left.ended = true;
-            left.call().cancel();
+            lanes.get(0).cancel();
             lanesOpened = 0;
             addLane();
         }
@@ -160,7 +158,7 @@ final class HedgedKeepAlive implements StreamCall {
             lane.renew(renewal);
         }
         if (halfClosed && !lane.ended) {
-            lane.call().halfClose();
+            lane.call.halfClose();
         }
     }
 
@@ -203,9 +201,7 @@ final class HedgedKeepAlive implements StreamCall {
         }
         for (Lane other : List.copyOf(lanes)) {
             if (other != lane) {
-                lanes.remove(other);
-                other.ended = true;
-                other.call().cancel();
+                other.cancel();
             }
         }
         awaitResponse();
@@ -223,11 +219,7 @@ final class HedgedKeepAlive implements StreamCall {
         if (timer != null) {
             vertx.cancelTimer(timer);
         }
-        for (Lane lane : List.copyOf(lanes)) {
-            lane.ended = true;
-            lane.call().cancel();
-        }
-        lanes.clear();
+        List.copyOf(lanes).forEach(Lane::cancel);
     }
 
     /** The lease ID in a request; 0 if the request is invalid, which the member will report. */
@@ -243,22 +235,23 @@ final class HedgedKeepAlive implements StreamCall {
     private final class Lane implements StreamSink {
         private final EndpointSet.Round round;
         private final Map<Long, Deque<Renewal>> sent = new HashMap<>();
-        private @Nullable StreamCall call;
+        private StreamCall call = CLOSED;
         private boolean ended;
 
         Lane(EndpointSet.Round round) {
             this.round = round;
         }
 
-        private StreamCall call() {
-            StreamCall open = call;
-            return open == null ? CLOSED : open;
+        private void cancel() {
+            lanes.remove(this);
+            ended = true;
+            call.cancel();
         }
 
         private void renew(Renewal renewal) {
             if (!ended) {
                 sent.computeIfAbsent(renewal.leaseId, id -> new ArrayDeque<>()).add(renewal);
-                call().message(renewal.message);
+                call.message(renewal.message);
             }
         }
 

@@ -313,11 +313,6 @@ public final class MemberBackend implements Backend, AutoCloseable {
         public void message(byte[] message) {
             // The error is already scheduled.
         }
-
-        @Override
-        public void halfClose() {
-            // The error is already scheduled.
-        }
     }
 
     /** State of the current event loop. The key is the thread, because one event loop has many contexts. */

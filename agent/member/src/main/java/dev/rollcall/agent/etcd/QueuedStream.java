@@ -4,8 +4,8 @@ import dev.rollcall.agent.base.Failures;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.etcd.common.OpenStreams;
+import dev.rollcall.agent.etcd.common.ServedStream;
 import dev.rollcall.storage.api.EtcdError;
-import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Future;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -16,15 +16,13 @@ import org.jspecify.annotations.Nullable;
  * A stream that is opened later. Keeps the client's messages until then, in the memory budget of all streams. Confined to its event
  * loop.
  */
-final class QueuedStream implements StreamCall {
+final class QueuedStream extends ServedStream {
     /** Memory of a message beside its bytes, from the object layout. */
     private static final int MESSAGE_BYTES = 24;
 
     private final OpenStreams openStreams;
-    private final StreamSink sink;
     private final Queue<byte[]> messages = new ArrayDeque<>();
     private boolean halfClosed;
-    private boolean ended;
     private @Nullable StreamCall opened;
 
     /**
@@ -32,11 +30,11 @@ final class QueuedStream implements StreamCall {
      * @param open opens the stream
      */
     QueuedStream(OpenStreams openStreams, StreamSink sink, Future<Void> ready, Supplier<StreamCall> open) {
+        super(sink);
         this.openStreams = openStreams;
-        this.sink = sink;
         ready.onComplete(
                 now -> {
-                    if (!ended) {
+                    if (!ended()) {
                         open(open.get());
                     }
                 },
@@ -59,19 +57,12 @@ final class QueuedStream implements StreamCall {
         return message;
     }
 
-    private void end(EtcdException error) {
-        if (!ended) {
-            cancel();
-            sink.end(error);
-        }
-    }
-
     @Override
     public void message(byte[] message) {
         StreamCall stream = opened;
         if (stream != null) {
             stream.message(message);
-        } else if (!ended && openStreams.reserve(MESSAGE_BYTES + message.length)) {
+        } else if (!ended() && openStreams.reserve(MESSAGE_BYTES + message.length)) {
             messages.add(message);
         } else {
             end(EtcdError.TOO_MANY_REQUESTS.exception());
@@ -88,8 +79,7 @@ final class QueuedStream implements StreamCall {
     }
 
     @Override
-    public void cancel() {
-        ended = true;
+    protected void release() {
         while (!messages.isEmpty()) {
             remove();
         }

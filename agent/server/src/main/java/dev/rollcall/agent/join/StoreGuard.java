@@ -4,6 +4,7 @@ import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.Admission;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.Upstream;
+import dev.rollcall.agent.store.ContextLoop;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Member;
@@ -184,9 +185,6 @@ public final class StoreGuard implements Admission {
 
     /** Completes on the loop of this guard, also if a login that another loop has started completes the calls. */
     private Future<StoreView> query(Endpoint endpoint, Backend backend) {
-        Promise<StoreView> view = Promise.promise();
-        StoreView.query(endpoint, asAgent.apply(backend))
-                .onComplete(result -> context.runOnContext(v -> view.handle(result)));
-        return view.future();
+        return ContextLoop.completeOn(context, StoreView.query(endpoint, asAgent.apply(backend)));
     }
 }

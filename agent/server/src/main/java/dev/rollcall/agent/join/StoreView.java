@@ -1,6 +1,6 @@
 package dev.rollcall.agent.join;
 
-import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
@@ -22,16 +22,10 @@ record StoreView(Endpoint endpoint, StatusResponse status, List<Member> members)
     static Future<StoreView> query(Endpoint endpoint, Backend backend) {
         Future<byte[]> status = backend.unary(EtcdMethod.STATUS, new byte[0], CONTEXT);
         Future<byte[]> members = backend.unary(EtcdMethod.MEMBER_LIST, new byte[0], CONTEXT);
-        return Future.all(status, members).compose(both -> {
-            try {
-                return Future.succeededFuture(new StoreView(
-                        endpoint,
-                        StatusResponse.parseFrom(status.result()),
-                        MemberListResponse.parseFrom(members.result()).getMembersList()));
-            } catch (InvalidProtocolBufferException e) {
-                return Future.failedFuture(e);
-            }
-        });
+        return Future.all(status, members)
+                .compose(both -> Requests.parseResponse(StatusResponse.parser(), status.result()))
+                .compose(parsed -> Requests.parseResponse(MemberListResponse.parser(), members.result())
+                        .map(list -> new StoreView(endpoint, parsed, list.getMembersList())));
     }
 
     long clusterId() {

@@ -89,7 +89,8 @@ public final class UpstreamAddress {
         if (hasMemberList && System.nanoTime() - memberListNanos < MEMBER_LIST_INTERVAL_NANOS) {
             return Future.succeededFuture();
         }
-        return memberHosts()
+        return members.get()
+                .map(UpstreamAddress::hosts)
                 .compose(hosts -> vertx.executeBlocking(() -> addressFor(hosts, loopback)))
                 .onSuccess(found -> {
                     hasMemberList = true;
@@ -123,10 +124,6 @@ public final class UpstreamAddress {
     }
 
     /** Non-loopback hosts in the member list. */
-    private Future<Set<String>> memberHosts() {
-        return members.get().map(UpstreamAddress::hosts);
-    }
-
     private static Set<String> hosts(List<Member> members) {
         Set<String> hosts = new LinkedHashSet<>();
         for (Member member : members) {

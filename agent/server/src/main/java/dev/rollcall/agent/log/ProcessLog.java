@@ -45,12 +45,8 @@ public final class ProcessLog {
         }
         List<LogWriter> writers = new ArrayList<>();
         for (String output : outputs) {
-            LogWriter writer = WRITERS.get(output);
-            if (writer == null) {
-                writer = LogWriter.start(open(output), lines -> reportDropped(output, lines));
-                WRITERS.put(output, writer);
-            }
-            writers.add(writer);
+            writers.add(WRITERS.computeIfAbsent(
+                    output, name -> LogWriter.start(open(name), lines -> reportDropped(name, lines))));
         }
         RepeatLimit limit = new RepeatLimit();
         repeats = limit;

@@ -1,8 +1,6 @@
 package dev.rollcall.agent.runtime;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,27 +51,13 @@ public final class UndecodedText {
     }
 
     private static boolean isGiven(String text, String source) {
+        // Compares bytes, one to a char. Each string of the file ends with a zero.
+        String bytes = new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
         try {
-            byte[] strings = Files.readAllBytes(Path.of("/proc/self", source));
-            int start = 0;
-            for (int end = 0; end < strings.length; end++) {
-                if (strings[end] == 0) {
-                    if (isSame(text, ByteBuffer.wrap(strings, start, end - start))) {
-                        return true;
-                    }
-                    start = end + 1;
-                }
-            }
+            String strings = Files.readString(Path.of("/proc/self", source), StandardCharsets.ISO_8859_1);
+            return ('\0' + strings).contains('\0' + bytes + '\0');
         } catch (IOException e) {
             // Without /proc, assume that the JVM inserted the character.
-        }
-        return false;
-    }
-
-    private static boolean isSame(String text, ByteBuffer bytes) {
-        try {
-            return StandardCharsets.UTF_8.newDecoder().decode(bytes).toString().equals(text);
-        } catch (CharacterCodingException e) {
             return false;
         }
     }

@@ -37,12 +37,8 @@ public final class EtcdGrpcService {
      * @param maxRequestBytes largest request, as {@code --max-request-bytes} gives it; a message may be 512 KiB longer
      * @param reflection whether clients can read the definitions of the services
      * @param meters count the calls
+     * @param others adds further services of the port
      */
-    public static GrpcService of(Backend backend, long maxRequestBytes, boolean reflection, GrpcMetrics meters) {
-        return of(backend, maxRequestBytes, reflection, meters, others -> {});
-    }
-
-    /** @param others adds further services of the port */
     public static GrpcService of(
             Backend backend,
             long maxRequestBytes,

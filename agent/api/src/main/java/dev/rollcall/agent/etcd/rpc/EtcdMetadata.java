@@ -1,5 +1,6 @@
 package dev.rollcall.agent.etcd.rpc;
 
+import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.grpc.ServerCall;
@@ -7,8 +8,6 @@ import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.util.AsciiString;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 
 /** Reads the metadata that etcd's clients send. Source: etcd, {@code api/v3rpc/rpctypes/metadatafields.go}. */
@@ -40,10 +39,8 @@ final class EtcdMetadata {
         if (version.chars().allMatch(c -> c < 0x80)) {
             return;
         }
-        try {
-            // A header arrives as its bytes, one to a char.
-            StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(version.getBytes(StandardCharsets.ISO_8859_1)));
-        } catch (CharacterCodingException e) {
+        // A header arrives as its bytes, one to a char.
+        if (!ByteString.copyFrom(version, StandardCharsets.ISO_8859_1).isValidUtf8()) {
             throw EtcdError.INVALID_CLIENT_API_VERSION.exception();
         }
     }

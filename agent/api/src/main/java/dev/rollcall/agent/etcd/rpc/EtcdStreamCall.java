@@ -18,7 +18,7 @@ final class EtcdStreamCall implements CallListener, StreamSink {
     private static final String UNREADABLE = "grpc: failed to unmarshal the received message: ";
 
     private final MeteredCall call;
-    private @Nullable StreamCall stream;
+    private StreamCall stream = StreamCall.CLOSED;
     private boolean ended;
 
     EtcdStreamCall(MeteredCall call) {
@@ -40,32 +40,24 @@ final class EtcdStreamCall implements CallListener, StreamSink {
     @Override
     public void message(byte[] message) {
         call.received(message);
-        StreamCall open = stream;
-        if (open != null) {
-            try {
-                open.message(message);
-            } catch (RuntimeException e) {
-                CallErrors.close(call.call(), e, UNREADABLE);
-            }
+        try {
+            stream.message(message);
+        } catch (RuntimeException e) {
+            CallErrors.close(call.call(), e, UNREADABLE);
         }
     }
 
     @Override
     public void halfClosed() {
-        StreamCall open = stream;
-        if (open != null) {
-            open.halfClose();
-        }
+        stream.halfClose();
     }
 
     @Override
     public void closed(GrpcStatus status) {
         call.closed(status);
         StreamCall open = stream;
-        stream = null;
-        if (open != null) {
-            open.cancel();
-        }
+        stream = StreamCall.CLOSED;
+        open.cancel();
     }
 
     @Override
@@ -86,7 +78,7 @@ final class EtcdStreamCall implements CallListener, StreamSink {
     @Override
     public void end(@Nullable EtcdException error) {
         ended = true;
-        stream = null;
+        stream = StreamCall.CLOSED;
         call.call().close(error == null ? GrpcStatus.OK : CallErrors.status(error));
     }
 }

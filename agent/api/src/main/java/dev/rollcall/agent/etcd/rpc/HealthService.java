@@ -1,7 +1,7 @@
 package dev.rollcall.agent.etcd.rpc;
 
 import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.WireFormat;
+import com.google.protobuf.StringValue;
 import dev.rollcall.agent.grpc.CallListener;
 import dev.rollcall.agent.grpc.UnaryListener;
 import dev.rollcall.net.GrpcStatus;
@@ -9,7 +9,7 @@ import java.io.IOException;
 
 /**
  * {@code grpc.health.v1.Health}, by which etcd's clients tell a live member from a hung one. Only the whole server, service "", has a
- * status, and that is always SERVING. Both messages have a single field, so they are encoded here by hand.
+ * status, and that is always SERVING. The request has the layout of a {@link StringValue}; the responses are encoded by hand.
  */
 final class HealthService {
     private static final String NAME = "grpc.health.v1.Health";
@@ -85,15 +85,7 @@ final class HealthService {
     }
 
     private static boolean isWholeServer(byte[] message) throws IOException {
-        CodedInputStream in = CodedInputStream.newInstance(message);
-        String service = "";
-        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-            if (tag == (1 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED)) {
-                service = in.readStringRequireUtf8();
-            } else if (!in.skipField(tag)) {
-                break;
-            }
-        }
-        return service.isEmpty();
+        StringValue service = StringValue.parser().parseFrom(CodedInputStream.newInstance(message));
+        return service.getValue().isEmpty();
     }
 }

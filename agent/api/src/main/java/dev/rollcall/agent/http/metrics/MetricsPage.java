@@ -1,7 +1,7 @@
 package dev.rollcall.agent.http.metrics;
 
+import dev.rollcall.agent.store.ContextLoop;
 import io.vertx.core.AsyncResult;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -27,10 +27,7 @@ public final class MetricsPage {
 
     /** Returns a page whose rendering starts after this call. Completes on the caller's context. */
     public Future<Buffer> get() {
-        Context caller = vertx.getOrCreateContext();
-        Promise<Buffer> here = Promise.promise();
-        nextPage().onComplete(rendered -> caller.runOnContext(later -> here.handle(rendered)));
-        return here.future();
+        return ContextLoop.completeOn(vertx.getOrCreateContext(), nextPage());
     }
 
     private synchronized Future<Buffer> nextPage() {

@@ -274,12 +274,16 @@ class LockAndElectionTest {
         LockResponse held = waiter(0xa).locked();
         Call next = waiter(0xb);
         SoftState leader = local.member.soft;
-        Await.until("the call watches", () -> local.backend.openStreams().watchers() == 1);
+        Await.until(
+                "the call watches", () -> local.backend.openStreams().watchers.sum() == 1);
         local.member.soft = new SoftState(FakeMember.TERM, 0, Role.FOLLOWER);
-        Await.until("the watch is lost", () -> local.backend.openStreams().watchers() == 0);
+        Await.until(
+                "the watch is lost", () -> local.backend.openStreams().watchers.sum() == 0);
         Await.until("the call cannot read the queue", () -> local.refusals.get() > 0);
         local.member.soft = leader;
-        Await.until("the call watches again", () -> local.backend.openStreams().watchers() == 1);
+        Await.until(
+                "the call watches again",
+                () -> local.backend.openStreams().watchers.sum() == 1);
         unlock(held);
         local.call(
                 EtcdMethod.COMPACT,
@@ -288,7 +292,9 @@ class LockAndElectionTest {
                         .build(),
                 CompactionResponse.getDefaultInstance());
         next.locked();
-        Await.until("no watch is left", () -> local.backend.openStreams().watchStreams() == 0);
+        Await.until(
+                "no watch is left",
+                () -> local.backend.openStreams().watchStreams.sum() == 0);
     }
 
     @Test
@@ -326,7 +332,9 @@ class LockAndElectionTest {
                         ProclaimRequest.newBuilder().setLeader(first).build()));
         assertEquals(List.of("e/b"), keys("e/"));
         observer.cancel();
-        Await.until("no watch is left", () -> local.backend.openStreams().watchStreams() == 0);
+        Await.until(
+                "no watch is left",
+                () -> local.backend.openStreams().watchStreams.sum() == 0);
     }
 
     /** In etcd, such a candidate is told that it was elected. */
@@ -363,7 +371,7 @@ class LockAndElectionTest {
         }
         Await.until(
                 "all events were sent to the observer",
-                () -> local.backend.openStreams().events() == 100);
+                () -> local.backend.openStreams().events.sum() == 100);
         read(observer, 1);
         assertEquals("e/a 100", observer.observed());
         assertEquals(0, observer.sink.received());

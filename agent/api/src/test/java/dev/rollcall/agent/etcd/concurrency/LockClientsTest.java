@@ -65,7 +65,8 @@ class LockClientsTest {
         LockResponse held = get(locks.lock(bytes("l"), lease()));
         assertTrue(held.getKey().toString(StandardCharsets.UTF_8).startsWith("l/"));
         CompletableFuture<LockResponse> waiting = locks.lock(bytes("l"), lease());
-        server.until("the second call waits", () -> backend.openStreams().watchers() == 1);
+        server.until(
+                "the second call waits", () -> backend.openStreams().watchers.sum() == 1);
         assertFalse(waiting.isDone());
         get(locks.unlock(held.getKey()));
         get(locks.unlock(get(waiting).getKey()));
@@ -112,7 +113,7 @@ class LockClientsTest {
         try (Program holder = Program.start(ctl("lock", "l"))) {
             assertTrue(holder.lines(1).get(0).startsWith("l/"));
             waiting = client.getLockClient().lock(bytes("l"), lease());
-            server.until("the call waits", () -> backend.openStreams().watchers() == 1);
+            server.until("the call waits", () -> backend.openStreams().watchers.sum() == 1);
             holder.signal("TERM");
             get(waiting);
         }

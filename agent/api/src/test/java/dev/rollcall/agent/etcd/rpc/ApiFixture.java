@@ -17,12 +17,12 @@ public final class ApiFixture extends ServerFixture {
 
     @Override
     GrpcService service(Backend backend) {
-        return EtcdGrpcService.of(backend, 1_572_864, false, new GrpcMetrics(metrics));
+        return EtcdGrpcService.of(backend, 1_572_864, false, new GrpcMetrics(metrics), others -> {});
     }
 
     GrpcServer serve(Backend backend, int port, ConnectionLimits limits, boolean reflection) {
         ReadinessGate gate = new ReadinessGate();
-        gate.open(EtcdGrpcService.of(backend, 1_572_864, reflection, new GrpcMetrics(metrics)));
+        gate.open(EtcdGrpcService.of(backend, 1_572_864, reflection, new GrpcMetrics(metrics), others -> {}));
         return serve(gate, port, limits, 2);
     }
 }

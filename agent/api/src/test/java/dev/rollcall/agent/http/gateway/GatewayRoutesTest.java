@@ -308,10 +308,11 @@ class GatewayRoutesTest {
             assertEquals(
                     "[{\"type\":\"DELETE\",\"kv\":{\"key\":\"aw==\",\"mod_revision\":\"3\"}}]",
                     events(lines.readLine()));
-            assertEquals(1, store.openStreams().watchStreams());
+            assertEquals(1, store.openStreams().watchStreams.sum());
         }
         Await.until(
-                "the stream ends with the connection", () -> store.openStreams().watchStreams() == 0);
+                "the stream ends with the connection",
+                () -> store.openStreams().watchStreams.sum() == 0);
     }
 
     @Test
@@ -321,10 +322,10 @@ class GatewayRoutesTest {
         for (boolean reset : List.of(true, false)) {
             var watch = Await.value(http2.request(HttpMethod.POST, port, "127.0.0.1", "/v3/watch"));
             assertEquals(200, Await.value(watch.send(CREATE_WATCH)).statusCode());
-            assertEquals(1, store.openStreams().watchStreams());
+            assertEquals(1, store.openStreams().watchStreams.sum());
             assertEquals(1, clients.openCalls());
             Await.value(reset ? watch.reset() : watch.connection().close());
-            Await.until("the watch ends", () -> store.openStreams().watchStreams() == 0);
+            Await.until("the watch ends", () -> store.openStreams().watchStreams.sum() == 0);
             Await.until("the request is not counted any more", () -> clients.openCalls() == 0);
         }
     }
@@ -344,7 +345,7 @@ class GatewayRoutesTest {
             socket.getOutputStream().write(body);
             assertEquals('H', socket.getInputStream().read());
         }
-        assertEquals(streams, store.openStreams().watchStreams());
+        assertEquals(streams, store.openStreams().watchStreams.sum());
         long held = usedBytes() - before;
         for (Socket socket : open) {
             socket.close();
@@ -493,7 +494,7 @@ class GatewayRoutesTest {
         socket.sendText("{", true).join();
         assertEquals("{\"error\":{\"code\":3,\"message\":\"unexpected EOF\"}}", messages.next());
         assertEquals("closed", messages.next());
-        assertEquals(0, store.openStreams().watchStreams());
+        assertEquals(0, store.openStreams().watchStreams.sum());
     }
 
     @Test

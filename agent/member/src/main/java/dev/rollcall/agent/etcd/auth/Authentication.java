@@ -9,10 +9,8 @@ import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.agent.store.TokenFormats;
 import dev.rollcall.storage.api.AccessToken;
-import dev.rollcall.storage.auth.AuthListener;
 import dev.rollcall.storage.auth.AuthTable;
 import dev.rollcall.storage.auth.Principal;
-import dev.rollcall.storage.auth.TokenGrant;
 import io.vertx.core.Vertx;
 import org.jspecify.annotations.Nullable;
 
@@ -41,34 +39,13 @@ public final class Authentication {
         int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
         this.workers = new ReadWorkers(vertx, "passwords", threads, PASSWORD_CHECKS_MAX, limits.requestTimeoutMs(), 0);
         this.passwords = new Passwords(workers, options.bcryptCost());
-        this.simpleTokens = new SimpleTokens(options.tokenTtl(), System::nanoTime, parts, limits);
+        this.simpleTokens = new SimpleTokens(options.tokenTtl(), System::nanoTime, parts, limits, changed);
         MemberConfig.Jwt jwt = options.jwt();
         this.tokens = jwt == null
                 ? simpleTokens
                 : new JwtTokens(jwt, () -> table.state().revision());
         this.access = new Access(parts.store(), this::verify);
-        table.listen(new AuthListener() {
-            @Override
-            public void loggedIn(TokenGrant grant, long index) {
-                simpleTokens.loggedIn(grant, index);
-            }
-
-            @Override
-            public void loggedOut(String user) {
-                simpleTokens.loggedOut(user);
-            }
-
-            @Override
-            public void replaced() {
-                simpleTokens.replaced();
-            }
-
-            @Override
-            public void changed() {
-                simpleTokens.changed();
-                changed.run();
-            }
-        });
+        table.listen(simpleTokens);
     }
 
     private @Nullable Principal verify(String token) {

@@ -49,18 +49,21 @@ final class SimpleTokens implements Tokens, AuthListener {
     private final LongSupplier nanos;
     private final MemberComponents parts;
     private final EtcdLimits limits;
+    private final Runnable onChange;
     private final SecureRandom random = new SecureRandom();
     /** Sessions by the hash of the token's letters, the least recently used first. Guarded by itself. */
     private final Map<ByteString, Session> sessions = new LinkedHashMap<>(16, 0.75f, true);
 
     /**
      * @param ttl how long a token is valid after its last use
+     * @param onChange called after the tokens have followed a change of users, roles or permissions
      */
-    SimpleTokens(Duration ttl, LongSupplier nanos, MemberComponents parts, EtcdLimits limits) {
+    SimpleTokens(Duration ttl, LongSupplier nanos, MemberComponents parts, EtcdLimits limits, Runnable onChange) {
         this.ttlNanos = ttl.toNanos();
         this.nanos = nanos;
         this.parts = parts;
         this.limits = limits;
+        this.onChange = onChange;
     }
 
     @Override
@@ -89,13 +92,9 @@ final class SimpleTokens implements Tokens, AuthListener {
         return ByteString.copyFrom(Sha256.create().digest(secret.getBytes(StandardCharsets.UTF_8)));
     }
 
+    /** The log index in a token; 0 if it is not a simple token. */
     @Override
     public long requiredIndex(String token) {
-        return index(token);
-    }
-
-    /** The log index in a token; 0 if it is not a simple token. */
-    static long index(String token) {
         int separator = token.indexOf(INDEX_SEPARATOR);
         if (separator < 0) {
             return 0;
@@ -116,7 +115,7 @@ final class SimpleTokens implements Tokens, AuthListener {
         ByteString hash = hash(token.substring(0, separator));
         synchronized (sessions) {
             Session session = sessions.get(hash);
-            if (session == null || session.index != index(token)) {
+            if (session == null || session.index != requiredIndex(token)) {
                 return null;
             }
             long now = nanos.getAsLong();
@@ -170,5 +169,6 @@ final class SimpleTokens implements Tokens, AuthListener {
         if (!parts.store().auth().state().enabled()) {
             replaced();
         }
+        onChange.run();
     }
 }

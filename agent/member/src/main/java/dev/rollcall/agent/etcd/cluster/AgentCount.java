@@ -26,6 +26,6 @@ final class AgentCount {
             countedNanos = System.nanoTime();
             leases = store.leases().countWithInstances();
         }
-        return Math.min(leases, streams.watchStreams() * members);
+        return Math.min(leases, streams.watchStreams.sum() * members);
     }
 }

@@ -8,10 +8,15 @@ import java.util.concurrent.atomic.LongAdder;
  * own limits, but the number of streams is large. Any thread.
  */
 public final class OpenStreams {
+    /** Open Watch streams. */
     public final LongAdder watchStreams = new LongAdder();
+    /** Open watchers. */
     public final LongAdder watchers = new LongAdder();
+    /** Number of events sent to watchers. */
     public final LongAdder events = new LongAdder();
+    /** Open LeaseKeepAlive streams. */
     public final LongAdder keepAliveStreams = new LongAdder();
+
     private final LongAdder reservedBytes = new LongAdder();
     private final long reservedBytesMax;
 
@@ -39,26 +44,6 @@ public final class OpenStreams {
 
     public void release(long bytes) {
         reservedBytes.add(-bytes);
-    }
-
-    /** Open Watch streams. */
-    public long watchStreams() {
-        return watchStreams.sum();
-    }
-
-    /** Open watchers. */
-    public long watchers() {
-        return watchers.sum();
-    }
-
-    /** Number of events sent to watchers. */
-    public long events() {
-        return events.sum();
-    }
-
-    /** Open LeaseKeepAlive streams. */
-    public long keepAliveStreams() {
-        return keepAliveStreams.sum();
     }
 
     /** Memory of watchers and pending lease renewals. */

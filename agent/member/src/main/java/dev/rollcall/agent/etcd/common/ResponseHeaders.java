@@ -2,7 +2,6 @@ package dev.rollcall.agent.etcd.common;
 
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
-import com.google.protobuf.WireFormat;
 import dev.rollcall.agent.member.api.MemberInfo;
 import dev.rollcall.agent.store.StoreIds;
 import dev.rollcall.storage.api.ResponseHeader;
@@ -50,9 +49,7 @@ public final class ResponseHeaders {
         byte[] bytes = new byte[headerBytes + body.getSerializedSize()];
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
         try {
-            out.writeTag(HEADER_FIELD, WireFormat.WIRETYPE_LENGTH_DELIMITED);
-            out.writeUInt32NoTag(header.getSerializedSize());
-            header.writeTo(out);
+            out.writeMessage(HEADER_FIELD, header);
             body.writeTo(out);
             out.checkNoSpaceLeft();
         } catch (IOException e) {

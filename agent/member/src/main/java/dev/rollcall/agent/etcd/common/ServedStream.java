@@ -25,6 +25,10 @@ public abstract class ServedStream implements StreamCall {
     /** Releases the resources of the stream. Called once, when it has ended. */
     protected void release() {}
 
+    /** Does nothing by default: a client that has sent its last request still receives responses. */
+    @Override
+    public void halfClose() {}
+
     @Override
     public final void cancel() {
         if (!ended) {

@@ -191,9 +191,4 @@ public final class RangeStream extends ServedStream {
         sink.send(bytes);
         return bytes.length;
     }
-
-    @Override
-    public void halfClose() {
-        // A client sends only one request.
-    }
 }

@@ -2,10 +2,12 @@ package dev.rollcall.agent.etcd.lease;
 
 import dev.rollcall.agent.base.Failures;
 import dev.rollcall.agent.base.Requests;
+import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.etcd.common.OpenStreams;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.ServedStream;
+import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.agent.member.api.LeaseClock;
 import dev.rollcall.agent.member.api.MemberInfo;
 import dev.rollcall.agent.store.StoreIds;
@@ -16,8 +18,6 @@ import dev.rollcall.storage.api.LeaseKeepAliveResponse;
 import dev.rollcall.storage.api.ResponseHeader;
 import io.vertx.core.AsyncResult;
 import java.util.ArrayDeque;
-import java.util.function.LongConsumer;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,35 +47,22 @@ final class KeepAliveStream extends ServedStream {
         }
     }
 
+    private final SharedComponents shared;
+    private final CallContext context;
     private final LeaseClock clock;
-    private final LongConsumer access;
-    private final ResponseHeaders headers;
     private final MemberInfo info;
-    private final LongSupplier revision;
-    private final int pendingMax;
     private final OpenStreams openStreams;
     private final ArrayDeque<Renewal> pending = new ArrayDeque<>();
     private long activeNanos = System.nanoTime();
     private boolean halfClosed;
     private boolean awaitingWritable;
 
-    /** @param access throws if the client may not renew the lease with this id */
-    KeepAliveStream(
-            LeaseClock clock,
-            LongConsumer access,
-            ResponseHeaders headers,
-            MemberInfo info,
-            LongSupplier revision,
-            int pendingMax,
-            OpenStreams openStreams,
-            StreamSink sink) {
+    KeepAliveStream(SharedComponents shared, OpenStreams openStreams, CallContext context, StreamSink sink) {
         super(sink);
-        this.clock = clock;
-        this.access = access;
-        this.headers = headers;
-        this.info = info;
-        this.revision = revision;
-        this.pendingMax = pendingMax;
+        this.shared = shared;
+        this.context = context;
+        this.clock = shared.member().leaseClock();
+        this.info = shared.member().info();
         this.openStreams = openStreams;
         openStreams.keepAliveStreams.increment();
     }
@@ -88,12 +75,12 @@ final class KeepAliveStream extends ServedStream {
         try {
             LeaseKeepAliveRequest request = Requests.parse(LeaseKeepAliveRequest.parser(), message);
             long id = request.getID();
-            access.accept(id);
-            if (pending.size() >= pendingMax || !openStreams.reserve(RENEWAL_BYTES)) {
+            shared.access().check(context, user -> user.checkLeaseRenewal(id));
+            if (pending.size() >= shared.limits().pendingResponses() || !openStreams.reserve(RENEWAL_BYTES)) {
                 throw EtcdError.TOO_MANY_REQUESTS.exception();
             }
             Renewal renewal = new Renewal(
-                    headers.at(revision.getAsLong()),
+                    shared.headers().at(shared.member().store().kv().revision()),
                     id,
                     StoreIds.isAsked(request) ? info.commitIndex() : Long.MAX_VALUE);
             pending.add(renewal);

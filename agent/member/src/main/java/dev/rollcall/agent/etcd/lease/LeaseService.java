@@ -155,14 +155,6 @@ public final class LeaseService {
     }
 
     public ServedStream keepAlive(OpenStreams openStreams, CallContext context, StreamSink sink) {
-        return new KeepAliveStream(
-                clock,
-                lease -> access.check(context, user -> user.checkLeaseRenewal(lease)),
-                headers,
-                shared.member().info(),
-                () -> store.kv().revision(),
-                shared.limits().pendingResponses(),
-                openStreams,
-                sink);
+        return new KeepAliveStream(shared, openStreams, context, sink);
     }
 }

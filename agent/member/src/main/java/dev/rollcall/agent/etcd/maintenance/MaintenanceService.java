@@ -13,6 +13,7 @@ import dev.rollcall.agent.member.api.LeaderMover;
 import dev.rollcall.agent.member.api.MemberInfo;
 import dev.rollcall.agent.member.api.RequestTimes;
 import dev.rollcall.agent.member.api.StateSnapshots;
+import dev.rollcall.agent.store.ContextLoop;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.api.AlarmRequest;
@@ -36,7 +37,6 @@ import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.mvcc.HashResult;
 import dev.rollcall.storage.mvcc.KvStore;
 import dev.rollcall.storage.row.AlarmRow;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -176,10 +176,7 @@ public final class MaintenanceService {
             queued = own.future();
             hash(revision, own);
         }
-        Promise<HashResult> result = Promise.promise();
-        Context caller = vertx.getOrCreateContext();
-        queued.onComplete(hash -> caller.runOnContext(v -> result.handle(hash)));
-        return result.future();
+        return ContextLoop.completeOn(vertx.getOrCreateContext(), queued);
     }
 
     private void hash(long revision, Promise<HashResult> result) {

@@ -122,11 +122,6 @@ final class SnapshotStream extends ServedStream {
     }
 
     @Override
-    public void halfClose() {
-        // A client sends only one request.
-    }
-
-    @Override
     protected void release() {
         StateSnapshots.Snapshot open = snapshot;
         snapshot = null;

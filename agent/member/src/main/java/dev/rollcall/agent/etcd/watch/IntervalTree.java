@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -209,7 +210,7 @@ final class IntervalTree<E> {
     }
 
     private static <E> Node<E> rotatedRight(Node<E> node) {
-        Node<E> top = requireChild(node.left);
+        Node<E> top = Objects.requireNonNull(node.left);
         node.left = top.right;
         top.right = node;
         node.refresh();
@@ -218,19 +219,12 @@ final class IntervalTree<E> {
     }
 
     private static <E> Node<E> rotatedLeft(Node<E> node) {
-        Node<E> top = requireChild(node.right);
+        Node<E> top = Objects.requireNonNull(node.right);
         node.right = top.left;
         top.left = node;
         node.refresh();
         top.refresh();
         return top;
-    }
-
-    private static <E> Node<E> requireChild(@Nullable Node<E> node) {
-        if (node == null) {
-            throw new IllegalStateException("unbalanced node without a child on its higher side");
-        }
-        return node;
     }
 
     private static int height(@Nullable Node<?> node) {

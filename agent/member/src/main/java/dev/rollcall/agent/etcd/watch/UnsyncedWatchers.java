@@ -153,7 +153,6 @@ final class UnsyncedWatchers {
         }
         long compacted = store.get().compactRevision();
         if (watcher.next < compacted) {
-            hub.remove(watcher);
             watcher.stream().cancelCompacted(watcher, compacted);
             return true;
         }
@@ -337,7 +336,7 @@ final class UnsyncedWatchers {
         if (!tooLarge) {
             unresolvedWatchers.forEach(watcher -> watcher.stream().end(why));
         } else if (!oneByOne) {
-            unresolvedWatchers.forEach(this::cancelTooLarge);
+            unresolvedWatchers.forEach(watcher -> watcher.stream().cancelTooLarge(watcher));
         }
         lookupDone();
     }
@@ -345,11 +344,6 @@ final class UnsyncedWatchers {
     private void lookupDone() {
         resolving = false;
         schedule();
-    }
-
-    private void cancelTooLarge(Watcher watcher) {
-        hub.remove(watcher);
-        watcher.stream().cancelTooLarge(watcher);
     }
 
     /**

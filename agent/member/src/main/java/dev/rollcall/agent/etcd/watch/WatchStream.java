@@ -137,10 +137,7 @@ public final class WatchStream extends ServedStream {
             }
         }
         if (rejectReason != null) {
-            sendControl(response(published, NO_WATCHER)
-                    .setCreated(true)
-                    .setCanceled(true)
-                    .setCancelReason(rejectReason));
+            reject(published, rejectReason);
             return;
         }
         long start = request.getStartRevision();
@@ -148,10 +145,7 @@ public final class WatchStream extends ServedStream {
         watcher.next = start == 0 ? published + 1 : start;
         watcher.progressFloor = start == 0 ? published : start;
         if (!openStreams.reserveLasting(watcher.bytes())) {
-            sendControl(response(published, NO_WATCHER)
-                    .setCreated(true)
-                    .setCanceled(true)
-                    .setCancelReason(EtcdError.TOO_MANY_REQUESTS.text()));
+            reject(published, EtcdError.TOO_MANY_REQUESTS.text());
             return;
         }
         watchers.put(watcher.id(), watcher);
@@ -180,6 +174,13 @@ public final class WatchStream extends ServedStream {
         }
     }
 
+    private void reject(long revision, String reason) {
+        sendControl(response(revision, NO_WATCHER)
+                .setCreated(true)
+                .setCanceled(true)
+                .setCancelReason(reason));
+    }
+
     /** The text of an error of the auth store in the reason of a cancellation, as Go prints it. */
     private static String text(EtcdException error) {
         return "rpc error: code = " + GrpcStatus.name(error.code()) + " desc = " + error.text();
@@ -201,14 +202,10 @@ public final class WatchStream extends ServedStream {
                 access.recheckToken(context);
                 checked.checkRead(watcher.user(), watcher.range());
             } catch (EtcdException e) {
-                if (watchers.remove(watcher.id()) == null) {
+                if (!watchers.containsKey(watcher.id())) {
                     return; // the last response has ended the stream
                 }
-                unregister(watcher);
-                hub.remove(watcher);
-                sendControl(response(hub.published(), watcher.id())
-                        .setCanceled(true)
-                        .setCancelReason(text(e)));
+                sendControl(remove(watcher).setCancelReason(text(e)));
             }
         }
     }
@@ -243,12 +240,19 @@ public final class WatchStream extends ServedStream {
     }
 
     private void cancel(long id) {
-        Watcher watcher = watchers.remove(id);
+        Watcher watcher = watchers.get(id);
         if (watcher != null) {
-            unregister(watcher);
-            hub.remove(watcher);
-            sendControl(response(hub.published(), id).setCanceled(true));
+            sendControl(remove(watcher));
         }
+    }
+
+    /** Removes a watcher from this stream and from the hub, and returns the response that says so. */
+    private WatchResponse.Builder remove(Watcher watcher) {
+        if (watchers.remove(watcher.id()) != null) {
+            unregister(watcher);
+        }
+        hub.remove(watcher);
+        return response(hub.published(), watcher.id()).setCanceled(true);
     }
 
     private void unregister(Watcher watcher) {
@@ -258,19 +262,13 @@ public final class WatchStream extends ServedStream {
 
     /** Cancels a watcher whose next revision is compacted. */
     void cancelCompacted(Watcher watcher, long compactRevision) {
-        if (watchers.remove(watcher.id()) != null) {
-            unregister(watcher);
-        }
-        sendControl(response(0, watcher.id()).setCanceled(true).setCompactRevision(compactRevision));
+        sendControl(remove(watcher).setHeader(headers.at(0)).setCompactRevision(compactRevision));
     }
 
     /** Cancels a watcher whose next revision, with its previous values, exceeds the limit of a response. */
     void cancelTooLarge(Watcher watcher) {
-        if (watchers.remove(watcher.id()) != null) {
-            unregister(watcher);
-        }
         responses.report(context, "a watch", TOO_LARGE);
-        sendControl(response(hub.published(), watcher.id()).setCanceled(true).setCancelReason(TOO_LARGE));
+        sendControl(remove(watcher).setCancelReason(TOO_LARGE));
     }
 
     private void sendProgress() {
@@ -337,16 +335,10 @@ public final class WatchStream extends ServedStream {
      * It counts as compacted, because clients then list again; after other errors they ask for the same revision.
      */
     private void cancelBefore(Watcher watcher, long revision) {
-        watchers.remove(watcher.id());
-        unregister(watcher);
-        hub.remove(watcher);
         String reason = "rollcall: the events of revision " + revision + " exceed " + limits.readResponseBytes()
                 + " bytes (heap / 8): list the keys again; delete fewer at once, or give the member more memory";
         responses.report(context, "a watch", reason);
-        sendControl(response(hub.published(), watcher.id())
-                .setCanceled(true)
-                .setCompactRevision(revision + 1)
-                .setCancelReason(reason));
+        sendControl(remove(watcher).setCompactRevision(revision + 1).setCancelReason(reason));
     }
 
     private long sendPages(Watcher watcher, List<WatchedEvent> events, long through) {
@@ -439,11 +431,6 @@ public final class WatchStream extends ServedStream {
             return;
         }
         sink.send(response.build().toByteArray());
-    }
-
-    @Override
-    public void halfClose() {
-        // The client creates no more watchers, but still receives events.
     }
 
     @Override

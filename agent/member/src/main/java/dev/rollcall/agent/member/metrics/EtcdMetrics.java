@@ -208,65 +208,52 @@ public final class EtcdMetrics {
     public void peers(long self, DoubleSupplier active, Supplier<Map<Long, PeerTraffic>> peers) {
         String[] local = {"Local", Long.toHexString(self)};
         metrics.gauge("rollcall_active_peers", "Connected peers.", active);
-        peer(
+        metrics.dynamicSeries(
                 "etcd_network_active_peers",
                 "1 for each connected peer, else 0.",
                 "gauge",
                 "Remote",
-                peers,
-                peer -> peer.connected() ? 1 : 0,
+                byPeer(peers, peer -> peer.connected() ? 1 : 0),
                 local);
-        peer(
+        metrics.dynamicSeries(
                 "etcd_network_disconnected_peers_total",
                 "Lost connections to each peer.",
                 "counter",
                 "Remote",
-                peers,
-                PeerTraffic::disconnects,
+                byPeer(peers, PeerTraffic::disconnects),
                 local);
-        peer(
+        metrics.dynamicSeries(
                 "etcd_network_peer_sent_bytes_total",
                 "Bytes sent to each peer.",
                 "counter",
                 "To",
-                peers,
-                PeerTraffic::sentBytes);
-        peer(
+                byPeer(peers, PeerTraffic::sentBytes));
+        metrics.dynamicSeries(
                 "etcd_network_peer_received_bytes_total",
                 "Bytes received from each peer.",
                 "counter",
                 "From",
-                peers,
-                PeerTraffic::receivedBytes);
-        peer(
+                byPeer(peers, PeerTraffic::receivedBytes));
+        metrics.dynamicSeries(
                 "etcd_network_peer_sent_failures_total",
                 "Messages to each peer that could not be sent.",
                 "counter",
                 "To",
-                peers,
-                PeerTraffic::sentFailures);
-        peer(
+                byPeer(peers, PeerTraffic::sentFailures));
+        metrics.dynamicSeries(
                 "etcd_network_peer_received_failures_total",
                 "Messages from each peer that were dropped.",
                 "counter",
                 "From",
-                peers,
-                PeerTraffic::receivedFailures);
+                byPeer(peers, PeerTraffic::receivedFailures));
     }
 
-    private void peer(
-            String name,
-            String help,
-            String type,
-            String label,
-            Supplier<Map<Long, PeerTraffic>> peers,
-            ToDoubleFunction<PeerTraffic> value,
-            String... labels) {
-        Supplier<Map<String, Double>> series = () -> {
+    private static Supplier<Map<String, Double>> byPeer(
+            Supplier<Map<Long, PeerTraffic>> peers, ToDoubleFunction<PeerTraffic> value) {
+        return () -> {
             Map<String, Double> values = new TreeMap<>();
             peers.get().forEach((id, peer) -> values.put(Long.toHexString(id), value.applyAsDouble(peer)));
             return values;
         };
-        metrics.dynamicSeries(name, help, type, label, series, labels);
     }
 }

@@ -25,7 +25,7 @@ class SimpleTokensTest {
     private final FakeMember member = new FakeMember(vertx);
     private final AtomicLong now = new AtomicLong();
     private final SimpleTokens tokens =
-            new SimpleTokens(Duration.ofNanos(TTL_NANOS), now::get, member.parts(), EtcdLimits.DEFAULT);
+            new SimpleTokens(Duration.ofNanos(TTL_NANOS), now::get, member.parts(), EtcdLimits.DEFAULT, () -> {});
 
     @BeforeEach
     void enable() {
@@ -90,7 +90,7 @@ class SimpleTokensTest {
         assertNull(tokens.verify(token + "1"));
         assertNull(tokens.verify(token.substring(0, 16)));
         assertNull(tokens.verify(""));
-        assertEquals(0, SimpleTokens.index("a.b"));
-        assertEquals(0, SimpleTokens.index("a.99999999999999999999999"));
+        assertEquals(0, tokens.requiredIndex("a.b"));
+        assertEquals(0, tokens.requiredIndex("a.99999999999999999999999"));
     }
 }

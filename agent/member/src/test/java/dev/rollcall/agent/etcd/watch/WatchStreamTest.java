@@ -505,13 +505,13 @@ class WatchStreamTest {
         create(watch("b"));
         cancel(0);
         assertTrue(next().getCanceled());
-        assertEquals(1, local.backend.openStreams().watchers());
+        assertEquals(1, local.backend.openStreams().watchers.sum());
         local.onLoop(() -> {
             stream.cancel();
             return true;
         });
-        assertEquals(0, local.backend.openStreams().watchers());
-        assertEquals(0, local.backend.openStreams().watchStreams());
+        assertEquals(0, local.backend.openStreams().watchers.sum());
+        assertEquals(0, local.backend.openStreams().watchStreams.sum());
     }
 
     /** In etcd, a refused creation once closed the watcher with the id 0. */
@@ -585,6 +585,6 @@ class WatchStreamTest {
         local.backend.close();
         assertError(EtcdError.STOPPED, sink.error());
         assertError(EtcdError.STOPPED, renewals.error());
-        assertEquals(0, local.backend.openStreams().watchers());
+        assertEquals(0, local.backend.openStreams().watchers.sum());
     }
 }

@@ -39,8 +39,7 @@ final class AuthFlags {
                                 Flag.AUTH_TOKEN_TTL,
                                 MemberConfig.Auth.DEFAULT.tokenTtl(),
                                 text -> Duration.ofSeconds(Values.number(text, 1, Integer.MAX_VALUE))),
-                        settings.value(Flag.BCRYPT_COST, MemberConfig.Auth.DEFAULT.bcryptCost(), text ->
-                                (int) Values.number(text, 4, 31))),
+                        settings.number(Flag.BCRYPT_COST, MemberConfig.Auth.DEFAULT.bcryptCost(), 4, 31)),
                 credentials(settings, Flag.AGENT_USER, Flag.AGENT_PASSWORD_FILE, warnings),
                 credentials(settings, Flag.READ_USER, Flag.READ_PASSWORD_FILE, warnings),
                 settings.value(

@@ -114,7 +114,7 @@ public final class ConfigLoader {
         String agentId = settings.has(Flag.NAME) ? name : hostName;
         String zone = ServiceFlags.zone(settings);
         ServicesFile.Source source =
-                ServiceFlags.read(settings, agentId, node(), defaultAddress(advertise), zone, warnings);
+                new ServiceFlags(settings, defaultAddress(advertise), zone, warnings).source(agentId, node());
         ServiceSource.Configured configured = source.load(warnings);
         warnOfDetectedAddress(role, advertise, cluster, configured.services());
         if (role == ConfiguredRole.VOTER && settings.bool(Flag.HOLD_USED_ONLY, false)) {
@@ -163,8 +163,8 @@ public final class ConfigLoader {
 
     private MemberConfig.Snapshots snapshots() throws ConfigException {
         return new MemberConfig.Snapshots(
-                number(Flag.SNAPSHOT_COUNT, 10_000, 1, 1_000_000_000),
-                number(Flag.SNAPSHOT_CATCHUP_ENTRIES, 10_000, 0, 1_000_000_000),
+                settings.number(Flag.SNAPSHOT_COUNT, 10_000, 1, 1_000_000_000),
+                settings.number(Flag.SNAPSHOT_CATCHUP_ENTRIES, 10_000, 0, 1_000_000_000),
                 settings.value(
                         Flag.SNAPSHOT_BYTES_PER_SECOND, 64L << 20, text -> Values.number(text, 1 << 10, 1L << 40)));
     }
@@ -189,7 +189,7 @@ public final class ConfigLoader {
         return new BackupConfig(
                 Path.of(settings.value(Flag.BACKUP_DIR, "", ConfigLoader::path)),
                 interval,
-                number(Flag.BACKUP_KEEP, 30, 1, 10_000));
+                settings.number(Flag.BACKUP_KEEP, 30, 1, 10_000));
     }
 
     private AgentConfig.Discovery discovery(ServiceSource.Configured configured, ServiceSource source, String zone)
@@ -398,7 +398,7 @@ public final class ConfigLoader {
     /** Reduces a request size that the peer protocol or the heap of a voter does not allow. */
     private int maxRequestBytes(ConfiguredRole role) throws ConfigException {
         Settings.Setting given = settings.get(Flag.MAX_REQUEST_BYTES);
-        int requested = number(Flag.MAX_REQUEST_BYTES, 1_572_864, 1, 1 << 30);
+        int requested = settings.number(Flag.MAX_REQUEST_BYTES, 1_572_864, 1, 1 << 30);
         long heap = role != ConfiguredRole.CLIENT ? HeapShares.ofThisProcess().requestBytes() : Long.MAX_VALUE;
         int largest = (int) Math.min(heap, MemberConfig.LARGEST_REQUEST_BYTES);
         if (given == null || requested <= largest) {
@@ -422,11 +422,11 @@ public final class ConfigLoader {
             }
             return interval;
         });
-        int maxTxnOps = number(Flag.MAX_TXN_OPS, 128, 1, 1_000_000);
+        int maxTxnOps = settings.number(Flag.MAX_TXN_OPS, 128, 1, 1_000_000);
         int maxRequestBytes = maxRequestBytes(role);
         ConnectionLimits connection = new ConnectionLimits(
                 // etcd's default is the largest unsigned 32-bit number, so that value must be accepted.
-                number(Flag.MAX_CONCURRENT_STREAMS, 20_000, 1, 0xFFFF_FFFFL),
+                settings.number(Flag.MAX_CONCURRENT_STREAMS, 20_000, 1, 0xFFFF_FFFFL),
                 ConnectionLimits.DEFAULT.maxControlFramesPerSecond(),
                 ConnectionLimits.DEFAULT.firstRequestMs(),
                 new KeepaliveTimes(
@@ -436,15 +436,10 @@ public final class ConfigLoader {
                                 .toMillis(),
                         settings.duration(Flag.GRPC_KEEPALIVE_TIMEOUT, Duration.ofSeconds(20))
                                 .toMillis()));
-        int maxLearners = number(Flag.MAX_LEARNERS, 1, 1, 1_000);
+        int maxLearners = settings.number(Flag.MAX_LEARNERS, 1, 1, 1_000);
         Duration timeout = Duration.ofMillis(5_000L + 2L * electionMs);
         MemberConfig.Limits member = new MemberConfig.Limits(maxRequestBytes, maxLearners, quotaBytes, timeout);
         return new AgentConfig.Limits(maxTxnOps, connection, member, progress);
-    }
-
-    private int number(Flag flag, int defaultValue, long min, long max) throws ConfigException {
-        return settings.value(
-                flag, defaultValue, text -> (int) Math.min(Values.number(text, min, max), Integer.MAX_VALUE));
     }
 
     private AutoCompaction autoCompaction() throws ConfigException {
@@ -496,10 +491,6 @@ public final class ConfigLoader {
     }
 
     private static Set<String> hosts(String text) {
-        Set<String> hosts = new LinkedHashSet<>();
-        for (String host : Values.list(text)) {
-            hosts.add(host.toLowerCase(Locale.ROOT));
-        }
-        return hosts;
+        return Set.copyOf(Values.list(text.toLowerCase(Locale.ROOT)));
     }
 }

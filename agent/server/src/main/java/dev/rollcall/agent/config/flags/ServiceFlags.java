@@ -38,30 +38,16 @@ final class ServiceFlags {
     private final String zone;
     private final List<String> warnings;
 
-    private ServiceFlags(Settings settings, @Nullable String defaultAddress, String zone, List<String> warnings) {
-        this.zone = zone;
-        this.warnings = warnings;
-        this.settings = settings;
-        this.defaultAddress = defaultAddress;
-    }
-
     /**
-     * Reads the flags, but not yet the services files.
-     *
-     * @param agent name of this agent
      * @param defaultAddress address of services that do not set one; null if it is not known yet
      * @param zone zone of services that do not set one
      * @param warnings receives the warnings to log at startup
      */
-    static ServicesFile.Source read(
-            Settings settings,
-            String agent,
-            NodeSettings node,
-            @Nullable String defaultAddress,
-            String zone,
-            List<String> warnings)
-            throws ConfigException {
-        return new ServiceFlags(settings, defaultAddress, zone, warnings).source(agent, node);
+    ServiceFlags(Settings settings, @Nullable String defaultAddress, String zone, List<String> warnings) {
+        this.zone = zone;
+        this.warnings = warnings;
+        this.settings = settings;
+        this.defaultAddress = defaultAddress;
     }
 
     /** Returns the zone of the agent; empty for none. */
@@ -75,7 +61,8 @@ final class ServiceFlags {
         });
     }
 
-    private ServicesFile.Source source(String agent, NodeSettings node) throws ConfigException {
+    /** Reads the flags of the agent with this name, but not yet the services files. */
+    ServicesFile.Source source(String agent, NodeSettings node) throws ConfigException {
         Settings.Setting service = settings.get(Flag.SERVICE);
         if (service == null) {
             requireNoServiceFlags();
@@ -121,8 +108,7 @@ final class ServiceFlags {
                     .registeredId(text(Flag.SERVICE_ID, null))
                     .address(text(Flag.SERVICE_ADDRESS, defaultAddress))
                     .zone(settings.value(Flag.SERVICE_ZONE, zone, text -> text))
-                    .weight(settings.value(Flag.SERVICE_WEIGHT, ServiceDefinition.DEFAULT_WEIGHT, text ->
-                            (int) Values.number(text, 1, 65_535)))
+                    .weight(settings.number(Flag.SERVICE_WEIGHT, ServiceDefinition.DEFAULT_WEIGHT, 1, 65_535))
                     .ttl(Duration.ofSeconds(
                             settings.value(Flag.TTL, ServiceDefinition.DEFAULT_TTL_SECONDS, Values::seconds)));
             labels(service);
@@ -219,8 +205,7 @@ final class ServiceFlags {
             throw new ConfigException("--check-header and --check-status are for http:// and https:// checks");
         }
         Map<String, List<String>> headers = given == null ? Map.of() : headers(given);
-        StatusCodes passing =
-                status == null ? StatusCodes.SUCCESS : Settings.parse(status, StatusCodes.SUCCESS, StatusCodes::parse);
+        StatusCodes passing = Settings.parse(status, StatusCodes.SUCCESS, StatusCodes::parse);
         return actions.stream()
                 .map(action -> action instanceof CheckAction.Http http
                         ? new CheckAction.Http(
@@ -249,6 +234,6 @@ final class ServiceFlags {
     }
 
     private int count(Flag flag, int defaultValue) throws ConfigException {
-        return settings.value(flag, defaultValue, text -> (int) Values.number(text, 1, 100));
+        return settings.number(flag, defaultValue, 1, 100);
     }
 }

@@ -134,12 +134,7 @@ final class Settings {
 
     /** Whether the environment sets any flag, so that a start without arguments runs an agent. */
     static boolean setsAnyFlag(Map<String, String> environment) {
-        for (Flag flag : Flag.values()) {
-            if (variable(flag, environment) != null) {
-                return true;
-            }
-        }
-        return false;
+        return Arrays.stream(Flag.values()).anyMatch(flag -> variable(flag, environment) != null);
     }
 
     @Nullable
@@ -162,6 +157,11 @@ final class Settings {
 
     boolean has(Flag flag) {
         return given.containsKey(flag);
+    }
+
+    /** The number of a flag. If the range allows more than an int holds, larger numbers count as the largest int. */
+    int number(Flag flag, int defaultValue, long min, long max) throws ConfigException {
+        return value(flag, defaultValue, text -> (int) Math.min(Values.number(text, min, max), Integer.MAX_VALUE));
     }
 
     /** The flags that were set, in the order of the table. */

@@ -2,35 +2,24 @@ package dev.rollcall.agent.log;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
-import ch.qos.logback.core.encoder.EncoderBase;
+import ch.qos.logback.core.LayoutBase;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import dev.rollcall.net.text.PlainText;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import org.slf4j.event.KeyValuePair;
 
 /** Encodes log lines as JSON, one object per line, with the keys that etcd uses. */
-final class JsonLogEncoder extends EncoderBase<ILoggingEvent> {
+final class JsonLogLayout extends LayoutBase<ILoggingEvent> {
     private final JsonFactory json = new JsonFactory();
 
     @Override
-    public byte[] headerBytes() {
-        return new byte[0];
-    }
-
-    @Override
-    public byte[] footerBytes() {
-        return new byte[0];
-    }
-
-    @Override
-    public byte[] encode(ILoggingEvent event) {
+    public String doLayout(ILoggingEvent event) {
         StringWriter line = new StringWriter(256);
         try (JsonGenerator object = json.createGenerator(line)) {
             object.writeStartObject();
@@ -55,6 +44,6 @@ final class JsonLogEncoder extends EncoderBase<ILoggingEvent> {
             throw new UncheckedIOException("cannot write to a string", e);
         }
         // JSON itself allows most of the characters that control a terminal.
-        return (PlainText.escape(line.toString()) + '\n').getBytes(StandardCharsets.UTF_8);
+        return PlainText.escape(line.toString()) + '\n';
     }
 }

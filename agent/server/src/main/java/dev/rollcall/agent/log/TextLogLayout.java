@@ -2,9 +2,8 @@ package dev.rollcall.agent.log;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
-import ch.qos.logback.core.encoder.EncoderBase;
+import ch.qos.logback.core.LayoutBase;
 import dev.rollcall.net.text.PlainText;
-import java.nio.charset.StandardCharsets;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
@@ -16,7 +15,7 @@ import org.slf4j.event.KeyValuePair;
  * Encodes an event as one line of text: time with offset, level, logger, message and key-value pairs. A stack trace follows
  * on further lines. Logback's {@code PatternLayout} would load about a hundred classes at each start.
  */
-final class TextLogEncoder extends EncoderBase<ILoggingEvent> {
+final class TextLogLayout extends LayoutBase<ILoggingEvent> {
     private static final Pattern LINE_BREAKS = Pattern.compile("[\\r\\n]+");
     private static final int LEVEL_WIDTH = 5;
 
@@ -24,17 +23,7 @@ final class TextLogEncoder extends EncoderBase<ILoggingEvent> {
             .withZone(ZoneId.systemDefault());
 
     @Override
-    public byte[] headerBytes() {
-        return new byte[0];
-    }
-
-    @Override
-    public byte[] footerBytes() {
-        return new byte[0];
-    }
-
-    @Override
-    public byte[] encode(ILoggingEvent event) {
+    public String doLayout(ILoggingEvent event) {
         StringBuilder line = new StringBuilder();
         time.formatTo(event.getInstant(), line);
         String level = event.getLevel().toString();
@@ -52,7 +41,7 @@ final class TextLogEncoder extends EncoderBase<ILoggingEvent> {
         if (event.getThrowableProxy() != null) {
             appendStackTrace(line, ThrowableProxyUtil.asString(event.getThrowableProxy()));
         }
-        return line.toString().getBytes(StandardCharsets.UTF_8);
+        return line.toString();
     }
 
     /** Further lines of a message are indented, so that they cannot pass for log lines. */
