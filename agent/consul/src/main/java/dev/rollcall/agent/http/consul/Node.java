@@ -54,13 +54,19 @@ record Node(String name, String address, String datacenter, long index, NodeStat
         return name.equalsIgnoreCase(nameOrId) || (nameOrId.length() == ID_LENGTH && id().equals(nameOrId));
     }
 
-    /** Returns the checks that belong to no service. */
+    /** Returns the checks that belong to no service. While an agent runs, a registered check with the id of its own replaces that. */
     List<Check> checks() {
         List<Check> checks = new ArrayList<>(1 + state.checks().size());
         if (agent != Agent.NONE) {
             checks.add(Check.ofAgent(this));
         }
-        state.checks().forEach(check -> checks.add(Check.of(this, check)));
+        for (NodeState.Check check : state.checks()) {
+            if (agent == Agent.NONE || !check.id().equals(NodeState.AGENT_CHECK)) {
+                checks.add(Check.of(this, check));
+            } else if (agent == Agent.ALIVE) {
+                checks.set(0, Check.of(this, check));
+            }
+        }
         return checks;
     }
 

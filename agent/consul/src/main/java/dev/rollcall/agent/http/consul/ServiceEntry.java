@@ -81,7 +81,9 @@ record ServiceEntry(Instance instance, Attributes attributes, Node node, long in
      */
     JsonObject healthJsonForFilter() {
         List<Check> all = allChecks();
-        return healthJson(all.size() > 1 && node.agent() == Nodes.Agent.ALIVE ? all.subList(1, all.size()) : all);
+        boolean passing =
+                node.agent() == Nodes.Agent.ALIVE && all.get(0).status().equals(Check.PASSING);
+        return healthJson(all.size() > 1 && passing ? all.subList(1, all.size()) : all);
     }
 
     private JsonObject healthJson(List<Check> shown) {

@@ -111,4 +111,43 @@ class CatalogWritesTest {
         assertFalse(state.encode().contains("\"serfHealth"));
         assertEquals(state, NodeState.decode(state.encode()));
     }
+
+    @Test
+    void registeredSerfHealthTakesThePlaceOfThatOfTheAgent() {
+        put("agent/service/register", "{`Name`:`db`}");
+        put("agent/check/register", "{`Name`:`serfHealth`,`TTL`:`1h`}");
+        assertEquals(List.of("critical"), serfHealth());
+        assertEquals(
+                1,
+                client.list("health/service/db?filter=Checks.Status+==+critical")
+                        .size());
+        put("agent/check/warn/serfHealth", "");
+        assertEquals(List.of("warning"), serfHealth());
+        put("agent/check/deregister/serfHealth", "");
+        assertEquals(List.of("passing"), serfHealth());
+    }
+
+    private List<String> serfHealth() {
+        return CatalogClient.objects(db().getJsonArray("Checks")).stream()
+                .filter(check -> check.getString("CheckID").equals("serfHealth"))
+                .map(check -> check.getString("Status"))
+                .toList();
+    }
+
+    @Test
+    void probeOutlastsAWriteBackOfItsConcealedCheckAlone() {
+        put(
+                "catalog/register",
+                "{`Node`:`ext`,`Address`:`127.0.0.1`,`Service`:{`Service`:`db`,`Check`:{`TCP`:`:1`,`Interval`:`1s`}}}");
+        awaitService("Address", "127.0.0.1");
+        for (String path : List.of("health/node/ext", "health/state/critical")) {
+            JsonObject check = client.list(path).get(0).put("Definition", new JsonObject());
+            put(
+                    "catalog/register",
+                    JsonObject.of("Node", "ext", "SkipNodeUpdate", true, "Check", check)
+                            .encode());
+            JsonObject stored = client.list("health/checks/db").get(0).getJsonObject("Definition");
+            assertEquals("127.0.0.1:1", stored.getString("TCP"));
+        }
+    }
 }
