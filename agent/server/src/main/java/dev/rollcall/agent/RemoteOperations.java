@@ -107,7 +107,7 @@ final class RemoteOperations {
         Supplier<Future<JsonArray>> members = () -> membersAreAgents()
                 .compose(yes -> yes ? stores.members().get() : Future.succeededFuture(new JsonArray()));
         this.agentRoutes = new AgentListRoutes(
-                new AgentList(reader, loop::currentTimeMillis, maxBytes), presence, members, table::isOutdated, gate);
+                new AgentList(reader, loop::currentTimeMillis, maxBytes), presence, members, table, gate);
         this.node = registry.services().node();
         this.nodes =
                 new NodeList(loop, reader, new ServerList(members, loop::nanoTime), self, table::isOutdated, maxBytes);

@@ -13,6 +13,7 @@ import dev.rollcall.registry.agents.AgentList.Listing;
 import dev.rollcall.registry.agents.AgentRecord;
 import dev.rollcall.registry.local.Presence;
 import dev.rollcall.registry.model.NodeState;
+import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -24,12 +25,12 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -46,7 +47,7 @@ public final class AgentListRoutes {
     private final AgentList agents;
     private final Presence self;
     private final Supplier<Future<JsonArray>> members;
-    private final BooleanSupplier outdated;
+    private final EndpointTable table;
     private final Gate gate;
     private final ListResponses responses = new ListResponses(4 * MAX_LISTS);
     private final Deque<Promise<Void>> waiting = new ArrayDeque<>();
@@ -54,14 +55,14 @@ public final class AgentListRoutes {
 
     /**
      * @param members returns the members as {@code /v1/members} does; none if they are those of etcd
-     * @param outdated whether the store has no quorum
+     * @param table has the registered names of services, which the records of agents lack
      */
     public AgentListRoutes(
-            AgentList agents, Presence self, Supplier<Future<JsonArray>> members, BooleanSupplier outdated, Gate gate) {
+            AgentList agents, Presence self, Supplier<Future<JsonArray>> members, EndpointTable table, Gate gate) {
         this.agents = agents;
         this.self = self;
         this.members = members;
-        this.outdated = outdated;
+        this.table = table;
         this.gate = gate;
     }
 
@@ -112,7 +113,7 @@ public final class AgentListRoutes {
 
     private Future<Listing> read(@Nullable String service) {
         Future<JsonArray> known = members.get().otherwise(new JsonArray());
-        return agents.read(service, outdated.getAsBoolean())
+        return agents.read(service, table.isOutdated())
                 .timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS)
                 .compose(stored -> self.current()
                         .compose(own -> known.map(rows -> new Listing(
@@ -213,9 +214,21 @@ public final class AgentListRoutes {
         if (all.incomplete()) {
             head.put("incomplete", true);
         }
+        Map<String, String> names = new HashMap<>();
+        Function<Entry, JsonObject> json = entry -> {
+            List<String> labels = entry.agent().services();
+            List<String> registered = labels.stream()
+                    .map(label -> names.computeIfAbsent(label, this::registeredName))
+                    .toList();
+            return registered.equals(labels) ? entry.toJson() : entry.toJson().put("registeredNames", registered);
+        };
         DiscoveryRoutes.jsonHead(context);
-        if (!responses.send(context, new ListBody<>(head, "agents", all.entries(), Entry::toJson).parts("", ""))) {
+        if (!responses.send(context, new ListBody<>(head, "agents", all.entries(), json).parts("", ""))) {
             Problem.send(context, 503, "too many lists of agents are being sent: try again");
         }
+    }
+
+    private String registeredName(String label) {
+        return table.snapshot().service(label).registeredName();
     }
 }

@@ -85,6 +85,7 @@ class RegistrationApiIT {
                 new JsonObject(expect(200, "'status':'passing'", client, "PUT " + path + TTL.replace("80", "81")));
         String byLabels = "/v1/services/" + record.getString("service") + "/instances/" + record.getString("id");
         expect(200, "'name':'Order_Service','registeredId':'A.1'", client, "PUT " + byLabels + TTL);
+        awaitText(voter, "GET /v1/agents", "'Order_Service'");
 
         c1.kill();
         c1.start();
