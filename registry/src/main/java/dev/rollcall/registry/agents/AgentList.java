@@ -39,9 +39,6 @@ public final class AgentList {
      * @param handedOver whether this run has stopped, and waits for the next one
      */
     public record Entry(AgentRecord agent, boolean alive, String claimant, boolean handedOver) {
-        public Entry(AgentRecord agent, boolean alive, String claimant) {
-            this(agent, alive, claimant, false);
-        }
 
         public Entry shown(String role, List<String> services) {
             return new Entry(agent.shown(role, services), alive, claimant, handedOver);

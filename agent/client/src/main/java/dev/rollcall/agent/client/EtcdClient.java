@@ -18,10 +18,14 @@ import dev.rollcall.storage.api.LeaseGrantRequest;
 import dev.rollcall.storage.api.LeaseGrantResponse;
 import dev.rollcall.storage.api.LeaseRevokeRequest;
 import dev.rollcall.storage.api.LeaseRevokeResponse;
+import dev.rollcall.storage.api.LeaseTimeToLiveRequest;
+import dev.rollcall.storage.api.LeaseTimeToLiveResponse;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.PutResponse;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;
+import dev.rollcall.storage.api.TxnRequest;
+import dev.rollcall.storage.api.TxnResponse;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -152,6 +156,18 @@ public final class EtcdClient implements Backend {
                 .recover(cause -> attempt < MAX_LIST_ATTEMPTS && EtcdError.COMPACTED.matches(cause)
                         ? list(prefix, serializable, attempt + 1)
                         : Future.failedFuture(cause));
+    }
+
+    @API(status = API.Status.INTERNAL)
+    public Future<TxnResponse> txn(TxnRequest request) {
+        return call(EtcdMethod.TXN, request, TxnResponse.parser());
+    }
+
+    /** Reads the remaining time of a lease, which is -1 for an unknown one, and optionally its keys. */
+    @API(status = API.Status.INTERNAL)
+    public Future<LeaseTimeToLiveResponse> timeToLive(long leaseId, boolean withKeys) {
+        var request = LeaseTimeToLiveRequest.newBuilder().setID(leaseId).setKeys(withKeys);
+        return call(EtcdMethod.LEASE_TIME_TO_LIVE, request.build(), LeaseTimeToLiveResponse.parser());
     }
 
     /** Sends any unary request, for example a transaction. */

@@ -1,19 +1,17 @@
 package dev.rollcall.agent.consul;
 
 import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.client.RangePages;
+import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.store.ContextLoop;
 import dev.rollcall.net.store.LeaseKeeper;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.Subscription;
 import dev.rollcall.storage.api.EtcdError;
-import dev.rollcall.storage.api.LeaseTimeToLiveRequest;
-import dev.rollcall.storage.api.LeaseTimeToLiveResponse;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.Json;
@@ -134,7 +132,7 @@ public final class AgentSessions {
         return SessionUsers.asAny(users.own(), client -> Sessions.renew(client, session))
                 .<Void>mapEmpty()
                 .recover(cause -> Future.failedFuture(
-                        SessionUsers.isDenied(cause)
+                        StoreErrors.isDenied(cause)
                                 ? new RefusedOperation(
                                         RefusedOperation.Kind.DENIED,
                                         "Permission denied: this agent cannot renew or end the session ("
@@ -256,7 +254,7 @@ public final class AgentSessions {
         }
 
         private void warnIfDenied(Throwable cause) {
-            if (SessionUsers.isDenied(cause) && warned.compareAndSet(false, true)) {
+            if (StoreErrors.isDenied(cause) && warned.compareAndSet(false, true)) {
                 LOG.warn(
                         "Consul sessions: cannot renew session {}, which ends with its locks within {} s ({}): permit --agent-user to write consul/",
                         Json.encode(session.id()),
@@ -337,21 +335,12 @@ public final class AgentSessions {
             if (!poll || (keeper != null && !failed)) {
                 return;
             }
-            exists().onSuccess(alive -> {
-                if (!alive) {
-                    remove(session.id());
-                }
-            });
-        }
-
-        private Future<Boolean> exists() {
-            LeaseTimeToLiveRequest request =
-                    LeaseTimeToLiveRequest.newBuilder().setID(session.lease()).build();
-            return SessionUsers.asAny(
-                            clients,
-                            client -> client.call(
-                                    EtcdMethod.LEASE_TIME_TO_LIVE, request, LeaseTimeToLiveResponse.parser()))
-                    .map(lease -> lease.getTTL() >= 0);
+            SessionUsers.asAny(clients, client -> client.timeToLive(session.lease(), false))
+                    .onSuccess(lease -> {
+                        if (lease.getTTL() < 0) {
+                            remove(session.id());
+                        }
+                    });
         }
 
         /** Stops renewing and observing the session. */

@@ -1,7 +1,6 @@
 package dev.rollcall.agent.consul;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.client.RangePages;
@@ -51,7 +50,7 @@ public final class EntryList extends ListSource {
                 .addSuccess(range(StoreKeys.info(first), StoreKeys.info(last), revision, stale))
                 .addSuccess(range(StoreKeys.lock(first), StoreKeys.lock(last), revision, stale))
                 .build();
-        return client.call(EtcdMethod.TXN, request, TxnResponse.parser()).map(details -> {
+        return client.txn(request).map(details -> {
             Map<ByteString, KeyValue> infos = byKey(details, 0, StoreKeys.INFO);
             Map<ByteString, KeyValue> locks = byKey(details, 1, StoreKeys.LOCKS);
             List<JsonObject> entries = new ArrayList<>(page.size());

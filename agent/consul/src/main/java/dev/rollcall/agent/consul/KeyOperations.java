@@ -47,12 +47,12 @@ public final class KeyOperations {
 
     /** @param revision 0 for the current one */
     public Future<KeyState> read(ByteString key, boolean stale, long revision) {
-        return txn(KeyState.request(key, stale, revision)).map(KeyState::of);
+        return client.txn(KeyState.request(key, stale, revision)).map(KeyState::of);
     }
 
     /** Reads a key without the bytes of its value, which the store compares with the given ones. */
     public Future<KeyState> compare(ByteString key, ByteString value, boolean stale, long revision) {
-        return txn(KeyState.requestForWrite(key, value, stale, revision)).map(KeyState::of);
+        return client.txn(KeyState.requestForWrite(key, value, stale, revision)).map(KeyState::of);
     }
 
     /** Returns whether the condition of the write was met. */
@@ -63,7 +63,8 @@ public final class KeyOperations {
             if (txn == null) {
                 return requirePermission(List.of(write.key())).map(plan.result());
             }
-            return txn(txn).map(TxnResponse::getSucceeded)
+            return client.txn(txn)
+                    .map(TxnResponse::getSucceeded)
                     .recover(KeyOperations::lostLease)
                     .compose(written -> CompareAndRetry.ifWritten(written, plan.result()));
         }));
@@ -72,7 +73,7 @@ public final class KeyOperations {
     /** A write that changes nothing needs the permission too. The store checks the branch that does not run. */
     public Future<?> requirePermission(List<ByteString> keys) {
         return authentication.getAsBoolean() && !keys.isEmpty()
-                ? txn(TxnRequest.newBuilder()
+                ? client.txn(TxnRequest.newBuilder()
                         .addAllFailure(keys.stream()
                                 .map(key -> TxnParts.delete(StoreKeys.value(key)))
                                 .toList())
@@ -87,7 +88,7 @@ public final class KeyOperations {
 
     /** Deletes a key together with its lock. */
     public Future<Void> delete(ByteString key) {
-        return txn(deletion(key).build()).mapEmpty();
+        return client.txn(deletion(key).build()).mapEmpty();
     }
 
     /** The marker is deleted only with a lock. Without one, it stands for a lock-delay that is running. */
@@ -107,7 +108,7 @@ public final class KeyOperations {
         TxnRequest.Builder txn = deletion(key)
                 .addCompare(TxnParts.modifiedAt(value, modifyIndex))
                 .addFailure(TxnParts.get(RangeRequest.newBuilder().setKey(value).setCountOnly(true)));
-        return txn(txn.build())
+        return client.txn(txn.build())
                 .map(response -> response.getSucceeded()
                         || response.getResponses(0).getResponseRange().getCount() == 0);
     }
@@ -115,7 +116,7 @@ public final class KeyOperations {
     /** Deletes all keys with a prefix together with their locks. */
     public Future<Void> deleteAll(ByteString prefix) {
         return RETRY.run(() -> deletionOfAll(prefix)
-                        .compose(this::txn)
+                        .compose(client::txn)
                         .compose(deleted -> CompareAndRetry.ifWritten(deleted.getSucceeded(), deleted)))
                 .mapEmpty();
     }
@@ -147,9 +148,5 @@ public final class KeyOperations {
 
     public static RefusedOperation contended() {
         return new RefusedOperation(RefusedOperation.Kind.BUSY, "too many concurrent changes of this key: try again");
-    }
-
-    private Future<TxnResponse> txn(TxnRequest txn) {
-        return client.call(EtcdMethod.TXN, txn, TxnResponse.parser());
     }
 }

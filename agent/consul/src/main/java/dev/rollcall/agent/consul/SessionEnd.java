@@ -1,15 +1,12 @@
 package dev.rollcall.agent.consul;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.storage.api.EtcdError;
-import dev.rollcall.storage.api.LeaseTimeToLiveRequest;
 import dev.rollcall.storage.api.LeaseTimeToLiveResponse;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
-import dev.rollcall.storage.api.TxnResponse;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.List;
@@ -46,10 +43,7 @@ record SessionEnd(EtcdClient client, Session session) {
     }
 
     private Future<List<ByteString>> keys(long lease) {
-        LeaseTimeToLiveRequest request =
-                LeaseTimeToLiveRequest.newBuilder().setID(lease).setKeys(true).build();
-        return client.call(EtcdMethod.LEASE_TIME_TO_LIVE, request, LeaseTimeToLiveResponse.parser())
-                .map(LeaseTimeToLiveResponse::getKeysList);
+        return client.timeToLive(lease, true).map(LeaseTimeToLiveResponse::getKeysList);
     }
 
     private Future<Void> revoke(long lease) {
@@ -96,7 +90,6 @@ record SessionEnd(EtcdClient client, Session session) {
                             .addCompare(TxnParts.hasValue(prefix.concat(key), id))
                             .addSuccess(TxnParts.put(StoreKeys.lockDelay(key), id, lease))));
         }
-        return client.call(EtcdMethod.TXN, txn.build(), TxnResponse.parser())
-                .compose(marked -> mark(prefix, locked.subList(count, locked.size()), lease));
+        return client.txn(txn.build()).compose(marked -> mark(prefix, locked.subList(count, locked.size()), lease));
     }
 }

@@ -7,8 +7,6 @@ import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.client.RangePages;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.LeaseGrantResponse;
-import dev.rollcall.storage.api.PutRequest;
-import dev.rollcall.storage.api.PutResponse;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;
 import io.vertx.core.Future;
@@ -100,12 +98,8 @@ public final class Sessions {
     }
 
     private Future<String> store(Session session) {
-        PutRequest put = PutRequest.newBuilder()
-                .setKey(StoreKeys.session(session.id()))
-                .setValue(session.encode())
-                .setLease(session.lease())
-                .build();
-        return client.call(EtcdMethod.PUT, put, PutResponse.parser())
+        String key = StoreKeys.session(session.id()).toStringUtf8();
+        return client.put(key, session.encode().toStringUtf8(), session.lease())
                 .compose(stored -> creator != null && !creator.durable() && bound.isNeededBy(session)
                         ? bound.requireRenewable(session)
                         : Future.succeededFuture())

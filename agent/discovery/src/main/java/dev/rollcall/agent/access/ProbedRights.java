@@ -3,16 +3,17 @@ package dev.rollcall.agent.access;
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.storage.api.AuthRoleListRequest;
 import dev.rollcall.storage.api.AuthRoleListResponse;
-import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.EtcdError;
-import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
-import dev.rollcall.storage.api.TxnResponse;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
@@ -58,41 +59,29 @@ final class ProbedRights implements Rights {
     static String userOf(@Nullable String token) {
         String[] parts = token == null ? new String[0] : token.split("\\.", -1);
         try {
-            return parts.length == 3
-                            && new JsonObject(Buffer.buffer(
-                                                    Base64.getUrlDecoder().decode(parts[1])))
-                                            .getValue("username")
-                                    instanceof String name
-                    ? name
-                    : "";
-        } catch (IllegalArgumentException | DecodeException malformed) {
+            byte[] claims = Base64.getUrlDecoder().decode(parts.length == 3 ? parts[1] : "");
+            return new JsonReader(new JsonObject(Buffer.buffer(claims))).text("username");
+        } catch (IllegalArgumentException | DecodeException | InvalidServiceException malformed) {
             return "";
         }
     }
 
     /** Reads no value, and needs no quorum. */
     static Future<?> read(EtcdClient client, String prefix) {
-        RangeRequest request = RangeRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8(prefix))
-                .setRangeEnd(ByteString.copyFromUtf8(GrantedRights.end(prefix)))
-                .setSerializable(true)
-                .build();
-        // Both branches are checked, and only the empty one runs.
-        TxnRequest txn = TxnRequest.newBuilder()
-                .addFailure(RequestOp.newBuilder().setRequestRange(request))
-                .build();
-        return client.call(EtcdMethod.TXN, txn, TxnResponse.parser());
+        return probe(client, TxnParts.get(keys(prefix).request().setSerializable(true)));
     }
 
     private Future<?> write(String prefix) {
-        DeleteRangeRequest request = DeleteRangeRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8(prefix))
-                .setRangeEnd(ByteString.copyFromUtf8(GrantedRights.end(prefix)))
-                .build();
-        TxnRequest txn = TxnRequest.newBuilder()
-                .addFailure(RequestOp.newBuilder().setRequestDeleteRange(request))
-                .build();
-        return client.call(EtcdMethod.TXN, txn, TxnResponse.parser());
+        return probe(client, TxnParts.delete(keys(prefix)));
+    }
+
+    /** Both branches are checked, and only the empty one runs. */
+    private static Future<?> probe(EtcdClient client, RequestOp op) {
+        return client.txn(TxnRequest.newBuilder().addFailure(op).build());
+    }
+
+    private static KeyRange keys(String prefix) {
+        return KeyRange.prefix(ByteString.copyFromUtf8(prefix));
     }
 
     @Override

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class ReadScope {
     private static final long RECHECK_MS = 1_000;
 
-    private static final ReadScope OPEN =
+    public static final ReadScope OPEN =
             new ReadScope(null, new Gate.Request(Caller.AGENT, true, "", () -> {}), () -> true);
 
     private final @Nullable Gate gate;

@@ -32,6 +32,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -97,12 +98,8 @@ public final class Catalog {
      *
      * @param enabled false to reject queries; see {@link #isEnabled}
      * @param maxInstances limit of the index, in units of {@link #INSTANCE_BYTES}; above it there is no index
+     * @param voter answers while the table holds single services
      */
-    public Catalog(Vertx vertx, EndpointTable table, boolean enabled, long maxInstances) {
-        this(vertx, table, enabled, maxInstances, new VoterClient(vertx, () -> null, null, MAX_QUERIES));
-    }
-
-    /** @param voter answers while the table holds single services */
     public Catalog(Vertx vertx, EndpointTable table, boolean enabled, long maxInstances, VoterClient voter) {
         this(
                 vertx,
@@ -253,17 +250,25 @@ public final class Catalog {
 
     /** Finds the instances of one service that match a filter. */
     public Future<ServiceView> query(ServiceView service, String filter) {
-        return run(filter, search -> search.of(service));
+        return run(
+                filter,
+                search -> ServiceView.of(service.name(), service.index(), search.matching(service.instances())));
     }
 
     /** Finds the instances of a page that match a filter. */
     public Future<List<ServiceView>> query(List<ServiceView> page, String filter) {
-        return run(
-                filter,
-                search -> page.stream()
-                        .map(search::of)
-                        .filter(view -> !view.instances().isEmpty())
-                        .toList());
+        return run(filter, search -> select(page, search::matches));
+    }
+
+    /** Returns the services that have wanted instances, with only those. */
+    static List<ServiceView> select(List<ServiceView> services, Predicate<Instance> wanted) {
+        return services.stream()
+                .map(view -> ServiceView.of(
+                        view.name(),
+                        view.index(),
+                        view.instances().stream().filter(wanted).toList()))
+                .filter(view -> !view.instances().isEmpty())
+                .toList();
     }
 
     private <T> Future<T> run(String filter, Function<Search, T> query) {
@@ -407,18 +412,14 @@ public final class Catalog {
 
     /** A query, run on the catalog's thread. */
     private final class Search {
-        private final Filter filter;
+        private final Expression filter;
         private final @Nullable InstanceIndex index;
         private final Runnable deadline;
 
-        Search(Filter filter, @Nullable InstanceIndex index, Runnable deadline) {
+        Search(Expression filter, @Nullable InstanceIndex index, Runnable deadline) {
             this.filter = filter;
             this.index = index;
             this.deadline = deadline;
-        }
-
-        ServiceView of(ServiceView view) {
-            return ServiceView.of(view.name(), view.index(), matching(view.instances()));
         }
 
         Selection all(TableSnapshot snapshot) {
@@ -427,7 +428,7 @@ public final class Catalog {
             List<ServiceView> services = new ArrayList<>();
             if (candidates == null) {
                 scanned.increment();
-                all.forEach(view -> services.add(of(view)));
+                services.addAll(select(all, this::matches));
             } else {
                 indexed.increment();
                 SortedMap<String, List<Instance>> byService = new TreeMap<>();
@@ -441,14 +442,15 @@ public final class Catalog {
                     services.add(ServiceView.of(name, snapshot.service(name).index(), instances));
                 });
             }
-            services.removeIf(view -> view.instances().isEmpty());
             return new Selection(services, snapshot.version(), snapshot.isIncomplete());
         }
 
         private List<Instance> matching(List<Instance> instances) {
-            return instances.stream()
-                    .filter(instance -> filter.matches(instance, deadline))
-                    .toList();
+            return instances.stream().filter(this::matches).toList();
+        }
+
+        boolean matches(Instance instance) {
+            return filter.test(instance, deadline);
         }
 
         /** Returns the candidates selected by the index; null if all instances have to be tested. */
@@ -460,7 +462,7 @@ public final class Catalog {
                 updateLater();
                 return null;
             }
-            Expression expression = index.indexed(filter.expression());
+            Expression expression = index.indexed(filter);
             return expression != null && (index.size() <= SMALL_INDEX || isSelective(expression, all, index.size()))
                     ? index.find(expression)
                     : null;

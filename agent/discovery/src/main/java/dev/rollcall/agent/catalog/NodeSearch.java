@@ -8,6 +8,7 @@ import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
+import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Future;
@@ -125,12 +126,11 @@ final class NodeSearch implements DnsCatalog {
             if (!(body.toJsonValue() instanceof JsonObject json)) {
                 return List.of();
             }
-            JsonObject node = json.getJsonObject("Node");
-            Map<String, String> meta = new TreeMap<>();
-            node.getJsonObject("Meta").forEach(pair -> meta.put(pair.getKey(), String.valueOf(pair.getValue())));
+            JsonReader node = new JsonReader(json).child("Node");
+            Map<String, String> meta = new TreeMap<>(node.textMap("Meta"));
             // Consul's API adds these to each agent.
             meta.keySet().removeAll(Set.of("consul-network-segment", "consul-version"));
-            return instance(node.getString("Address"), meta);
+            return instance(node.text("Address"), meta);
         });
     }
 

@@ -32,24 +32,17 @@ public record PagedList<T>(
     /** Sends the list as the body of a response, whose headers are set. */
     public void send(ApiRequest request, Scans scans) {
         request.respond(() -> scans.read(request, pages -> {
-            Parts parts = parts(pages);
+            Parts<T> parts = parts(pages);
             return request.send(scans::isContended, stream -> parts.next(part -> stream.write(part, !parts.hasNext())));
         }));
     }
 
-    public Parts parts(Scans.Pages pages) {
-        return new Encoder<>(this, pages);
+    public Parts<T> parts(Scans.Pages pages) {
+        return new Parts<>(this, pages);
     }
 
     /** The text of a list. */
-    public interface Parts {
-        boolean hasNext();
-
-        /** Passes on the next part, or reads the next page instead. */
-        Future<Void> next(Function<Buffer, Future<Void>> receiver);
-    }
-
-    private static final class Encoder<T> implements Parts {
+    public static final class Parts<T> {
         private final PagedList<T> list;
         private final Scans.Pages pages;
         private Iterator<Buffer> parts = Collections.emptyIterator();
@@ -57,17 +50,16 @@ public record PagedList<T>(
         private boolean begun;
         private boolean complete;
 
-        Encoder(PagedList<T> list, Scans.Pages pages) {
+        Parts(PagedList<T> list, Scans.Pages pages) {
             this.list = list;
             this.pages = pages;
         }
 
-        @Override
         public boolean hasNext() {
             return !complete || parts.hasNext();
         }
 
-        @Override
+        /** Passes on the next part, or reads the next page instead. */
         public Future<Void> next(Function<Buffer, Future<Void>> receiver) {
             return parts.hasNext()
                     ? receiver.apply(parts.next())

@@ -60,11 +60,7 @@ public final class Scans {
 
     /** Passes the pages that a request may read to a receiver, which has to {@link #requireRoom} for what it keeps. */
     public Future<Void> forEach(ApiRequest request, Consumer<List<ServiceView>> receiver) {
-        return read(request, pages -> {
-            Promise<Void> read = Promise.promise();
-            forEach(pages::hasNext, pages::next, receiver, read);
-            return read.future();
-        });
+        return read(request, pages -> Future.future(read -> forEach(pages, receiver, read)));
     }
 
     /**
@@ -74,28 +70,22 @@ public final class Scans {
      */
     Future<Void> forEach(Predicate<String> candidates, Consumer<List<ServiceView>> receiver) {
         return run(() -> false, () -> {
-            Promise<Void> read = Promise.promise();
-            InstancePages pages = table.pages(candidates);
-            forEach(pages::hasNext, pages::next, receiver, read);
-            return read.future();
+            Pages pages = new Pages(table.pages(candidates), ReadScope.OPEN);
+            return Future.future(read -> forEach(pages, receiver, read));
         });
     }
 
-    private static void forEach(
-            BooleanSupplier hasNext,
-            Supplier<Future<List<ServiceView>>> next,
-            Consumer<List<ServiceView>> receiver,
-            Promise<Void> read) {
-        if (!hasNext.getAsBoolean()) {
+    private static void forEach(Pages pages, Consumer<List<ServiceView>> receiver, Promise<Void> read) {
+        if (!pages.hasNext()) {
             read.complete();
             return;
         }
-        next.get()
+        pages.next()
                 .map(page -> {
                     receiver.accept(page);
                     return true;
                 })
-                .onComplete(received -> forEach(hasNext, next, receiver, read), read::fail);
+                .onComplete(received -> forEach(pages, receiver, read), read::fail);
     }
 
     /** @throws CatalogException if the result of a scan may not have this size */

@@ -36,25 +36,14 @@ public final class TextSearch {
     public Future<Selection> in(Selection all) {
         return words.isEmpty() || all.paged()
                 ? Future.succeededFuture(all)
-                : catalog.run(
-                        deadline -> new Selection(matching(all.services(), deadline), all.version(), all.incomplete()));
+                : in(all.services()).map(all::with);
     }
 
     /** Returns the services of a page that have matching instances, with only those. */
     public Future<List<ServiceView>> in(List<ServiceView> page) {
-        return words.isEmpty() ? Future.succeededFuture(page) : catalog.run(deadline -> matching(page, deadline));
-    }
-
-    private List<ServiceView> matching(List<ServiceView> services, Runnable deadline) {
-        return services.stream()
-                .map(view -> ServiceView.of(
-                        view.name(),
-                        view.index(),
-                        view.instances().stream()
-                                .filter(instance -> matches(instance, deadline))
-                                .toList()))
-                .filter(view -> !view.instances().isEmpty())
-                .toList();
+        return words.isEmpty()
+                ? Future.succeededFuture(page)
+                : catalog.run(deadline -> Catalog.select(page, instance -> matches(instance, deadline)));
     }
 
     /** The web page has the same rule for the instances of one service. */

@@ -2,7 +2,6 @@ package dev.rollcall.agent.keyvalue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.EtcdSource;
 import dev.rollcall.agent.client.KeyRange;
@@ -16,10 +15,7 @@ import dev.rollcall.registry.port.KeyValueException;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Event;
-import dev.rollcall.storage.api.LeaseTimeToLiveRequest;
-import dev.rollcall.storage.api.LeaseTimeToLiveResponse;
 import dev.rollcall.storage.api.RangeRequest;
-import dev.rollcall.storage.api.TxnResponse;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.Consumer;
@@ -37,7 +33,7 @@ public final class EtcdKeyValue implements KeyValue {
 
     /** Creates a store that does not know the age of its data, so that {@link #listStale} always fails. */
     public EtcdKeyValue(EtcdClient client) {
-        this(client, () -> Future.failedFuture("the age of the data is unknown"));
+        this(client, () -> Future.failedFuture("the age of the data is unknown"), () -> 0);
     }
 
     /**
@@ -45,12 +41,8 @@ public final class EtcdKeyValue implements KeyValue {
      *
      * @param dataAgeMs returns how long ago the serving member was last known to have all acknowledged writes; fails if that
      *     is unknown
+     * @param spreadMs see {@link #spreadMs}
      */
-    public EtcdKeyValue(EtcdClient client, Supplier<Future<Long>> dataAgeMs) {
-        this(client, dataAgeMs, () -> 0);
-    }
-
-    /** @param spreadMs see {@link #spreadMs} */
     public EtcdKeyValue(EtcdClient client, Supplier<Future<Long>> dataAgeMs, LongSupplier spreadMs) {
         this.spreadMs = spreadMs;
         this.samples = new SampleBatches(client);
@@ -101,8 +93,7 @@ public final class EtcdKeyValue implements KeyValue {
     @Override
     public Future<TxnResult> txn(List<Compare> compares, List<Op> success, List<Op> failure) {
         return translated(
-                client.call(EtcdMethod.TXN, KeyValueMessages.txn(compares, success, failure), TxnResponse.parser())
-                        .map(KeyValueMessages::result));
+                client.txn(KeyValueMessages.txn(compares, success, failure)).map(KeyValueMessages::result));
     }
 
     @Override
@@ -128,18 +119,14 @@ public final class EtcdKeyValue implements KeyValue {
     /** etcd returns a TTL of -1 for an unknown lease. */
     @Override
     public Future<Boolean> leaseExists(long leaseId) {
-        LeaseTimeToLiveRequest request =
-                LeaseTimeToLiveRequest.newBuilder().setID(leaseId).build();
-        return translated(client.call(EtcdMethod.LEASE_TIME_TO_LIVE, request, LeaseTimeToLiveResponse.parser())
+        return translated(client.timeToLive(leaseId, false)
                 // The leader reports 0 for an expired lease until it has applied the revocation.
                 .map(lease -> lease.getTTL() > 0));
     }
 
     @Override
     public Future<List<String>> leaseKeys(long leaseId) {
-        LeaseTimeToLiveRequest request =
-                LeaseTimeToLiveRequest.newBuilder().setID(leaseId).setKeys(true).build();
-        return translated(client.call(EtcdMethod.LEASE_TIME_TO_LIVE, request, LeaseTimeToLiveResponse.parser())
+        return translated(client.timeToLive(leaseId, true)
                 .map(lease -> lease.getKeysList().stream()
                         .map(ByteString::toStringUtf8)
                         .toList()));

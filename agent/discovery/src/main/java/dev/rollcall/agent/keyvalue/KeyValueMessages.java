@@ -5,7 +5,6 @@ import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.agent.store.StoreIds;
 import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.RangeRequest;
@@ -111,19 +110,17 @@ final class KeyValueMessages {
     }
 
     private static RequestOp op(KeyValue.Op op) {
-        RequestOp.Builder request = RequestOp.newBuilder();
         if (op instanceof KeyValue.Put put) {
             boolean sameLease = put.lease() == KeyValue.Put.SAME_LEASE;
-            request.setRequestPut(PutRequest.newBuilder()
+            PutRequest.Builder request = PutRequest.newBuilder()
                     .setKey(keyBytes(put.key()))
                     .setValue(ByteString.copyFromUtf8(put.value()))
                     .setIgnoreLease(sameLease)
-                    .setLease(sameLease ? 0 : put.lease()));
-        } else if (op instanceof KeyValue.Delete delete) {
-            request.setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(keyBytes(delete.key())));
-        } else if (op instanceof KeyValue.Get get) {
-            request.setRequestRange(RangeRequest.newBuilder().setKey(keyBytes(get.key())));
+                    .setLease(sameLease ? 0 : put.lease());
+            return RequestOp.newBuilder().setRequestPut(request).build();
         }
-        return request.build();
+        return op instanceof KeyValue.Delete delete
+                ? TxnParts.delete(keyBytes(delete.key()))
+                : TxnParts.get(RangeRequest.newBuilder().setKey(keyBytes(((KeyValue.Get) op).key())));
     }
 }

@@ -9,7 +9,6 @@ import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
-import dev.rollcall.storage.api.TxnResponse;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -64,7 +63,7 @@ final class SampleBatches {
         }
         TxnRequest.Builder txn = StoreIds.ask(TxnRequest.newBuilder());
         batch.forEach(waiting -> txn.addSuccess(RequestOp.newBuilder().setRequestRange(waiting.request())));
-        client.call(EtcdMethod.TXN, txn.build(), TxnResponse.parser()).onComplete((response, cause) -> {
+        client.txn(txn.build()).onComplete((response, cause) -> {
             if (cause instanceof EtcdException error && error.code() == GrpcStatus.UNAVAILABLE) {
                 batch.forEach(waiting -> waiting.response().fail(cause));
             } else if (cause != null || response.getResponsesCount() != batch.size()) {

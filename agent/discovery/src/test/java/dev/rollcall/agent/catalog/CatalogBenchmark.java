@@ -73,16 +73,16 @@ public final class CatalogBenchmark {
                 ManagementFactory.getThreadMXBean().getThreadCount() - threads);
         out.println("| Filter | Found | All instances, p50 us | Index, p50 us |\n|---|---|---|---|");
         for (Map.Entry<String, String> named : FILTERS.entrySet()) {
-            Filter filter = Filter.parse(named.getValue());
-            Expression indexed = index.indexed(filter.expression());
+            Expression filter = Filter.parse(named.getValue());
+            Expression indexed = index.indexed(filter);
             IntSupplier scan = () -> (int) snapshot.services().stream()
                     .flatMap(view -> view.instances().stream())
-                    .filter(instance -> filter.matches(instance, CatalogBenchmark::noLimit))
+                    .filter(instance -> filter.test(instance, CatalogBenchmark::noLimit))
                     .count();
             String byIndex = indexed == null
                     ? "-"
                     : median(() -> (int) index.find(Objects.requireNonNull(indexed)).stream()
-                            .filter(instance -> filter.matches(instance, CatalogBenchmark::noLimit))
+                            .filter(instance -> filter.test(instance, CatalogBenchmark::noLimit))
                             .count());
             out.printf("| %s | %,d | %s | %s |%n", named.getKey(), scan.getAsInt(), median(scan), byIndex);
         }

@@ -73,12 +73,12 @@ class IndexEqualsFilterTest {
 
     /** @return whether the index supports the filter */
     private static boolean check(Reference reference, Set<Instance> all, InstanceIndex index) {
-        Filter filter = Filter.parse(reference.text());
+        Expression filter = Filter.parse(reference.text());
         Set<Instance> expected = all.stream()
                 .filter(instance -> reference.passes().test(InstanceRecord.encode(instance)))
                 .collect(Collectors.toSet());
         assertEquals(expected, passing(filter, all), reference.text());
-        Expression expression = index.indexed(filter.expression());
+        Expression expression = index.indexed(filter);
         if (expression == null) {
             return false;
         }
@@ -88,9 +88,9 @@ class IndexEqualsFilterTest {
         return true;
     }
 
-    private static Set<Instance> passing(Filter filter, Set<Instance> instances) {
+    private static Set<Instance> passing(Expression filter, Set<Instance> instances) {
         return instances.stream()
-                .filter(instance -> filter.matches(instance, () -> {}))
+                .filter(instance -> filter.test(instance, () -> {}))
                 .collect(Collectors.toSet());
     }
 

@@ -26,9 +26,4 @@ public record DnsConfig(
         recursors = List.copyOf(recursors);
         fallbacks = List.copyOf(fallbacks);
     }
-
-    /** Creates settings with round-robin. */
-    public DnsConfig(List<HostPort> listen, String domain, int ttlSeconds, List<HostPort> recursors) {
-        this(listen, domain, ttlSeconds, recursors, DnsBalance.ROUND_ROBIN, List.of());
-    }
 }

@@ -5,7 +5,7 @@ import dev.rollcall.agent.http.Bodies;
 import dev.rollcall.agent.http.Problem;
 import dev.rollcall.registry.dns.DnsQuery;
 import dev.rollcall.registry.dns.DnsResponse;
-import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.Context;
 import io.vertx.core.buffer.Buffer;
@@ -84,15 +84,9 @@ public final class DnsHttpRoute {
         }
         Context loop = context.vertx().getOrCreateContext();
         service.handle(query, DnsResponse.MAX_TCP_BYTES, Unpooled.buffer(INITIAL_RESPONSE_BYTES), (response, ttl) -> {
-            Buffer body = Buffer.buffer(bytes(response));
+            Buffer body = Buffer.buffer(ByteBufUtil.getBytes(response));
             loop.runOnContext(v -> send(context, body, ttl));
         });
-    }
-
-    private static byte[] bytes(ByteBuf response) {
-        byte[] bytes = new byte[response.readableBytes()];
-        response.readBytes(bytes);
-        return bytes;
     }
 
     private static void send(RoutingContext context, Buffer body, int ttlSeconds) {

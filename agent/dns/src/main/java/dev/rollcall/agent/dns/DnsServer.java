@@ -103,12 +103,6 @@ public final class DnsServer {
      * names get SERVFAIL.
      *
      * @param datacenter queries for another one are answered too, with a warning
-     */
-    public DnsResolver serve(Lookup lookup, DnsCatalog catalog, String datacenter) {
-        return serve(lookup, catalog, datacenter, null);
-    }
-
-    /**
      * @param readable the services that the listeners show; null for all
      * @return the resolver of all services
      */

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.metrics.Metrics;
+import dev.rollcall.registry.dns.DnsBalance;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.model.HostPort;
 import io.netty.buffer.ByteBufUtil;
@@ -41,7 +42,9 @@ class DnsServerTest {
                     0,
                     List.of(
                             new HostPort("127.0.0.1", recursor.getLocalPort()),
-                            new HostPort("127.0.0.1", second.getLocalPort()))),
+                            new HostPort("127.0.0.1", second.getLocalPort())),
+                    DnsBalance.ROUND_ROBIN,
+                    List.of()),
             metrics);
 
     DnsServerTest() throws IOException {}

@@ -23,6 +23,7 @@ import dev.rollcall.agent.grpc.GrpcServer;
 import dev.rollcall.agent.grpc.GrpcService;
 import dev.rollcall.agent.grpc.ReadinessGate;
 import dev.rollcall.agent.grpc.ServerTransport;
+import dev.rollcall.agent.http.request.VoterClient;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.agent.xds.XdsProto.Any;
 import dev.rollcall.agent.xds.XdsProto.Cluster;
@@ -86,7 +87,11 @@ class XdsStreamTest {
 
     private XdsService listen(XdsService.Limits limits) {
         XdsService xds = new XdsService(
-                vertx, table, new Catalog(vertx, table, false, 10_000), TestGate.of(vertx, backend), limits);
+                vertx,
+                table,
+                new Catalog(vertx, table, false, 10_000, new VoterClient(vertx, () -> null, null, Catalog.MAX_QUERIES)),
+                TestGate.of(vertx, backend),
+                limits);
         ReadinessGate gate = new ReadinessGate();
         gate.open(new GrpcService(xds, 2 << 20, new GrpcStatus(GrpcStatus.RESOURCE_EXHAUSTED, "overloaded")));
         GrpcServer server = Await.value(GrpcServer.listen(

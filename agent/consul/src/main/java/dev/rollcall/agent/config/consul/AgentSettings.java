@@ -1,6 +1,7 @@
 package dev.rollcall.agent.config.consul;
 
 import dev.rollcall.agent.base.Spelling;
+import dev.rollcall.agent.http.consul.common.JsonBody;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -69,7 +70,7 @@ final class AgentSettings {
 
     private static String advice(Field setting) {
         for (Map.Entry<String, String> known : ADVICE.entrySet()) {
-            if (List.of(Field.normalized(known.getKey()).split(" ", -1)).contains(setting.key())) {
+            if (List.of(JsonBody.normalized(known.getKey()).split(" ", -1)).contains(setting.key())) {
                 return known.getValue();
             }
         }

@@ -46,7 +46,7 @@ final class Definition {
         Schema with(Type type, String list) {
             for (String name : list.split(" ", -1)) {
                 names.add(name);
-                types.put(Field.normalized(name), type);
+                types.put(JsonBody.normalized(name), type);
             }
             return this;
         }
@@ -183,7 +183,7 @@ final class Definition {
         JsonObject body = read(block, CHECK, others);
         for (Field field : others) {
             if (field.isSet()
-                    && CheckBody.OTHER_TYPES.stream().map(Field::normalized).anyMatch(field.key()::equals)) {
+                    && CheckBody.OTHER_TYPES.stream().map(JsonBody::normalized).anyMatch(field.key()::equals)) {
                 warnings.add(field.place() + ": this check is left out, because " + field.shown()
                         + " is not supported, so that its failures go unnoticed: use http, tcp, grpc, args or ttl");
                 return null;

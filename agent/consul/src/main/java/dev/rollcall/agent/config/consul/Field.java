@@ -1,10 +1,10 @@
 package dev.rollcall.agent.config.consul;
 
 import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.http.consul.common.JsonBody;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 
 /**
  * A named value in a JSON or HCL file. The elements of a list have the name of the list.
@@ -24,11 +24,7 @@ record Field(String name, Object value, Path file, int line) {
 
     /** The name in a form that is the same for snake case and camel case. */
     String key() {
-        return normalized(name);
-    }
-
-    static String normalized(String name) {
-        return name.replace("_", "").toLowerCase(Locale.ROOT);
+        return JsonBody.normalized(name);
     }
 
     /** The name for messages, which never show values, because these can be secrets. */

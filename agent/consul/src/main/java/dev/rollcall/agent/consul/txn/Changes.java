@@ -107,21 +107,17 @@ final class Changes {
             ByteString from = range.start();
             for (ByteString kept : within(range).keySet()) {
                 if (!from.equals(kept)) {
-                    ops.add(deletion(from, kept));
+                    ops.add(TxnParts.delete(new KeyRange(from, kept)));
                 }
                 from = KeyRange.after(kept);
             }
             if (ORDER.compare(from, end(range)) < 0) {
-                ops.add(deletion(from, range.end()));
+                ops.add(TxnParts.delete(new KeyRange(from, range.end())));
             }
         }
         for (KeyValue put : puts.values()) {
             ops.add(TxnParts.put(put.getKey(), put.getValue(), put.getLease()));
         }
         return ops;
-    }
-
-    private static RequestOp deletion(ByteString from, ByteString to) {
-        return TxnParts.delete(new KeyRange(from, to));
     }
 }

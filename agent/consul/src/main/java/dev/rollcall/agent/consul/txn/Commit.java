@@ -47,14 +47,8 @@ final class Commit {
 
     /** Requires that a key exists. */
     void exists(ByteString storeKey) {
-        present.putIfAbsent(
-                storeKey,
-                Compare.newBuilder()
-                        .setKey(storeKey)
-                        .setTarget(Compare.CompareTarget.CREATE)
-                        .setResult(Compare.CompareResult.GREATER)
-                        .setCreateRevision(0)
-                        .build());
+        Compare.Builder created = TxnParts.createdAt(storeKey, 0).toBuilder().setResult(Compare.CompareResult.GREATER);
+        present.putIfAbsent(storeKey, created.build());
     }
 
     /** Requires that no key of a range is written. It may be deleted. */

@@ -1,7 +1,6 @@
 package dev.rollcall.agent.consul.txn;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.client.TxnParts;
@@ -130,7 +129,7 @@ public final class Transactions {
             KeyRange range = KeyRange.prefix(part);
             txn.addFailure(TxnParts.get(range.request().setSerializable(true)));
         }
-        return client.call(EtcdMethod.TXN, txn.build(), TxnResponse.parser());
+        return client.txn(txn.build());
     }
 
     private Future<Outcome> evaluate(List<Operation> operations, Snapshot snapshot, boolean stale) {
@@ -147,7 +146,7 @@ public final class Transactions {
             TxnRequest txn = evaluation.commit();
             Future<Results.Revisions> committed = txn == null
                     ? Future.succeededFuture(new Results.Revisions(snapshot.revision, snapshot.revision, Map.of()))
-                    : client.call(EtcdMethod.TXN, txn, TxnResponse.parser())
+                    : client.txn(txn)
                             .compose(response -> CompareAndRetry.ifWritten(response.getSucceeded(), response))
                             .map(response -> revisions(txn, response));
             return committed.map(revisions -> new Outcome(

@@ -46,8 +46,8 @@ record Attributes(JsonObject json) {
         }
     }
 
-    String text(String key, String defaultValue) {
-        return json.getValue(key) instanceof String text && !text.isEmpty() ? text : defaultValue;
+    String text(String key) {
+        return json.getValue(key) instanceof String text ? text : "";
     }
 
     /** Returns the named ports, with the types that clients expect. */

@@ -46,7 +46,6 @@ final class CatalogRoutes {
     private static final Elements<ServiceEntry> HEALTH_OF_AGENT =
             new Elements<>(Schema.HEALTH, ServiceEntry::healthJson);
     private static final Elements<ServiceEntry> CATALOG = new Elements<>(Schema.CATALOG, ServiceEntry::catalogJson);
-    private static final Elements<Check> CHECKS = new Elements<>(Schema.CHECKS, Check::json);
 
     private final Lookup lookup;
     private final Catalog catalog;
@@ -222,7 +221,7 @@ final class CatalogRoutes {
 
     void checksOfService(RoutingContext context) {
         Predicate<ServiceEntry> selected = nodeMeta(context);
-        list(context, CHECKS, entries -> entries.filter(selected).flatMap(entry -> entry.checks().stream()));
+        list(context, NodeRoutes.CHECKS, entries -> entries.filter(selected).flatMap(entry -> entry.checks().stream()));
     }
 
     private <T> void list(

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 record NodeRoutes(Catalog catalog, CatalogViews views, TableQueries queries, CheckDefinitions definitions) {
     private static final Elements<ServiceEntry> SERVICES = new Elements<>(Schema.SERVICES, ServiceEntry::serviceJson);
     private static final Elements<Node> NODES = new Elements<>(Schema.NODES, Node::json);
-    private static final Elements<Check> CHECKS = new Elements<>(Schema.CHECKS, Check::json);
+    static final Elements<Check> CHECKS = new Elements<>(Schema.CHECKS, Check::json);
 
     /** Memory of a node with its name and address in a map. */
     private static final int NODE_BYTES = 200;

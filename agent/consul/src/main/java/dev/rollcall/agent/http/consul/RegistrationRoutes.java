@@ -79,15 +79,13 @@ final class RegistrationRoutes {
 
     void update(RoutingContext context) {
         JsonBody body = JsonBody.tolerant(context, update -> "check/update");
-        Status status = switch (body.text("Status")) {
-            case Check.PASSING -> Status.PASSING;
-            case Check.WARNING -> Status.WARNING;
-            case Check.CRITICAL -> Status.CRITICAL;
-            default -> throw new InvalidServiceException("Invalid check status: use passing, warning or critical");
-        };
+        String status = body.text("Status");
+        if (!Check.BY_SEVERITY.contains(status)) {
+            throw new InvalidServiceException("Invalid check status: use passing, warning or critical");
+        }
         String output = body.text("Output");
         body.refuseUnread();
-        report(context, status, output);
+        report(context, Status.parse(status), output);
     }
 
     private void report(RoutingContext context, Status status, String output) {

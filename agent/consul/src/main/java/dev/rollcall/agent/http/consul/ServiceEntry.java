@@ -110,7 +110,7 @@ record ServiceEntry(Instance instance, Attributes attributes, Node node, long in
                 .put("PeerName", "")
                 .put("CreateIndex", index)
                 .put("ModifyIndex", index);
-        String socketPath = attributes.text(Attributes.SOCKET_PATH, "");
+        String socketPath = attributes.text(Attributes.SOCKET_PATH);
         if (!socketPath.isEmpty()) {
             service.put("SocketPath", socketPath);
         }
@@ -118,7 +118,7 @@ record ServiceEntry(Instance instance, Attributes attributes, Node node, long in
         if (!ports.isEmpty()) {
             service.put("Ports", ports);
         }
-        String region = attributes.text(Attributes.REGION, "");
+        String region = attributes.text(Attributes.REGION);
         boolean located = !instance.zone().isEmpty() || !region.isEmpty();
         return located ? service.put("Locality", JsonObject.of("Region", region, "Zone", instance.zone())) : service;
     }

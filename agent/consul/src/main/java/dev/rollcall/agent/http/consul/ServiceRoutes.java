@@ -41,7 +41,6 @@ import java.util.stream.Stream;
 final class ServiceRoutes {
     private static final Elements<Local> SERVICES =
             new Elements<>(Schema.SERVICES, service -> service.entry().serviceJson());
-    private static final Elements<Check> CHECKS = new Elements<>(Schema.CHECKS, Check::json);
     private static final String MAINTENANCE = "maintenance";
     /** As in Consul; 429 is a warning for load balancers and for Consul's HTTP checks. */
     private static final Map<String, Integer> HEALTH_STATUS =
@@ -111,7 +110,7 @@ final class ServiceRoutes {
                 views -> local(context, all -> {
                     Stream<Check> own = storedChecks(agent.node()).map(check -> check.with(views));
                     Stream<Check> ofServices = all.stream().flatMap(service -> service.checks().stream());
-                    sendById(context, CHECKS, Stream.concat(own, ofServices), Check::id, Check::json);
+                    sendById(context, NodeRoutes.CHECKS, Stream.concat(own, ofServices), Check::id, Check::json);
                 }));
     }
 

@@ -6,6 +6,7 @@ import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.etcd.rpc.MemoryBackend;
 import dev.rollcall.agent.grpc.ServerTransport;
 import dev.rollcall.agent.http.consul.common.BlockingQueries;
+import dev.rollcall.agent.http.request.VoterClient;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.agent.registration.ExternalRegistrar;
@@ -102,7 +103,8 @@ final class ConsulFixture implements AutoCloseable {
                 withFaults
                         ? EndpointTable.withProtection(vertx, store, HostLookup.system(vertx))
                         : new EndpointTable(vertx, store));
-        catalog = new Catalog(vertx, registry.table(), true, 10_000);
+        catalog = new Catalog(
+                vertx, registry.table(), true, 10_000, new VoterClient(vertx, () -> null, null, Catalog.MAX_QUERIES));
         JsonArray members = new JsonArray()
                 .add(new JsonObject()
                         .put("name", "m1")

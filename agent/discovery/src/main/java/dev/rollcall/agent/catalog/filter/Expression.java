@@ -10,7 +10,7 @@ import java.util.List;
  */
 public sealed interface Expression {
     /**
-     * Whether an instance matches.
+     * Whether an instance matches. The time is linear in the size of its record.
      *
      * @param checkpoint called before each test and while a regular expression reads a long text; it may throw to abort
      */

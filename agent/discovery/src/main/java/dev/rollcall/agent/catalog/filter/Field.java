@@ -1,5 +1,6 @@
 package dev.rollcall.agent.catalog.filter;
 
+import dev.rollcall.agent.catalog.filter.FilterFields.Kind;
 import dev.rollcall.registry.model.Instance;
 import java.util.Arrays;
 import java.util.Map;
@@ -23,22 +24,6 @@ public enum Field {
     AGENT_EPOCH("agent.epoch", Kind.NUMBER, instance -> instance.agent().epoch());
 
     private static final Map<String, Field> SYNONYMS = Map.of("name", SERVICE, "registeredId", ID);
-
-    /** Type of a field, which determines the valid operators. */
-    enum Kind {
-        TEXT("text", "==, !=, contains, in, matches or is empty"),
-        NUMBER("a number", "== or !="),
-        LIST("a list", "contains, in or is empty"),
-        MAP("a map", "contains, in or is empty, or name a key: meta[\"version\"]");
-
-        final String noun;
-        final String operators;
-
-        Kind(String noun, String operators) {
-            this.noun = noun;
-            this.operators = operators;
-        }
-    }
 
     final String path;
     final Kind kind;

@@ -1,10 +1,8 @@
 package dev.rollcall.agent.catalog.filter;
 
-import dev.rollcall.registry.model.Instance;
-
 /**
- * A condition on instances, such as {@code zone == "eu-1" and tags contains "blue"}. The syntax is that of Consul
- * filters; the fields are those of the instance JSON. Immutable.
+ * Parses a condition on instances, such as {@code zone == "eu-1" and tags contains "blue"}. The syntax is that of Consul
+ * filters; the fields are those of the instance JSON.
  */
 public final class Filter {
     /** Maximum length in characters. */
@@ -14,19 +12,15 @@ public final class Filter {
     /** Maximum number of comparisons. */
     public static final int MAX_TESTS = 100;
 
-    private final Expression expression;
-
-    private Filter(Expression expression) {
-        this.expression = expression;
-    }
+    private Filter() {}
 
     /**
      * Parses a filter.
      *
      * @throws FilterException if it is malformed, names an unknown field, or exceeds a limit
      */
-    public static Filter parse(String text) {
-        return new Filter(parse(text, new InstanceFields()));
+    public static Expression parse(String text) {
+        return parse(text, new InstanceFields());
     }
 
     /**
@@ -43,19 +37,5 @@ public final class Filter {
         } catch (FilterException wrong) {
             throw wrong.in(text);
         }
-    }
-
-    /**
-     * Whether an instance matches. The time is linear in the size of its record.
-     *
-     * @param checkpoint called repeatedly during evaluation; it may throw to abort
-     */
-    public boolean matches(Instance instance, Runnable checkpoint) {
-        return expression.test(instance, checkpoint);
-    }
-
-    /** Returns the syntax tree. */
-    public Expression expression() {
-        return expression;
     }
 }

@@ -18,6 +18,26 @@ public interface FilterFields<S, E> {
         IS_EMPTY
     }
 
+    /** Type of a field, which determines the valid operators. */
+    enum Kind {
+        TEXT,
+        NUMBER,
+        BOOLEAN,
+        LIST,
+        /** A map from keys to texts; {@code Meta.version} selects one. */
+        MAP,
+        /** A map from keys to objects. */
+        OBJECTS;
+
+        public boolean allows(Operator operator) {
+            return switch (operator) {
+                case EQUAL -> this == TEXT || this == NUMBER || this == BOOLEAN;
+                case MATCHES -> this == TEXT;
+                case CONTAINS, IS_EMPTY -> this != NUMBER && this != BOOLEAN;
+            };
+        }
+    }
+
     /**
      * Returns the selector for a path such as {@code meta.version}.
      *
@@ -41,7 +61,9 @@ public interface FilterFields<S, E> {
     E empty(S selector);
 
     /** Returns the test for a negated operator, such as {@code !=} or {@code not in}. */
-    E negated(S selector, E test);
+    default E negated(S selector, E test) {
+        return not(test);
+    }
 
     E not(E operand);
 

@@ -1,7 +1,6 @@
 package dev.rollcall.agent.catalog.filter;
 
 import com.google.re2j.Pattern;
-import dev.rollcall.agent.catalog.filter.Field.Kind;
 import dev.rollcall.net.text.Labels;
 import java.util.List;
 
@@ -33,14 +32,13 @@ final class InstanceFields implements FilterFields<Selector, Expression> {
 
     @Override
     public void require(Selector selector, Operator operator, int position) {
-        Kind kind = selector.kind();
-        boolean applies = switch (operator) {
-            case EQUAL -> kind == Kind.TEXT || kind == Kind.NUMBER;
-            case MATCHES -> kind == Kind.TEXT;
-            case CONTAINS, IS_EMPTY -> kind != Kind.NUMBER;
-        };
-        if (!applies) {
-            throw new FilterException(position, selector + " is " + kind.noun + ": use " + kind.operators);
+        if (!selector.kind().allows(operator)) {
+            String advice = switch (selector.kind()) {
+                case NUMBER -> "a number: use == or !=";
+                case LIST -> "a list: use contains, in or is empty";
+                default -> "a map: use contains, in or is empty, or name a key: meta[\"version\"]";
+            };
+            throw new FilterException(position, selector + " is " + advice);
         }
     }
 
@@ -69,11 +67,6 @@ final class InstanceFields implements FilterFields<Selector, Expression> {
     @Override
     public Expression empty(Selector selector) {
         return new Expression.Empty(selector);
-    }
-
-    @Override
-    public Expression negated(Selector selector, Expression test) {
-        return new Expression.Not(test);
     }
 
     @Override

@@ -127,27 +127,17 @@ final class Lexer {
     private char escaped() {
         char name = at < text.length() ? text.charAt(at) : ' ';
         at++;
-        switch (name) {
-            case '\\', '"' -> {
-                return name;
-            }
-            case 'n' -> {
-                return '\n';
-            }
-            case 'r' -> {
-                return '\r';
-            }
-            case 't' -> {
-                return '\t';
-            }
-            case 'u' -> {
-                return unicode();
-            }
+        return switch (name) {
+            case '\\', '"' -> name;
+            case 'n' -> '\n';
+            case 'r' -> '\r';
+            case 't' -> '\t';
+            case 'u' -> unicode();
             default ->
                 throw new FilterException(
                         at - 1,
                         "'\\" + name + "' is not an escape sequence: use \\\\ for a backslash, or `backquotes`");
-        }
+        };
     }
 
     private char unicode() {

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.catalog.filter;
 
-import dev.rollcall.agent.catalog.filter.Field.Kind;
+import dev.rollcall.agent.catalog.filter.FilterFields.Kind;
 import dev.rollcall.registry.model.Instance;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;

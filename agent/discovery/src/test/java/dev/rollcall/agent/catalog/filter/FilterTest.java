@@ -53,14 +53,14 @@ class FilterTest {
                     .build());
 
     private static String evaluate(String text) {
-        Filter filter;
+        Expression filter;
         try {
             filter = Filter.parse(text);
         } catch (FilterException malformed) {
             return "error";
         }
         StringBuilder passes = new StringBuilder();
-        RECORDS.forEach(record -> passes.append(filter.matches(record, FilterTest::noLimit) ? '1' : '0'));
+        RECORDS.forEach(record -> passes.append(filter.test(record, FilterTest::noLimit) ? '1' : '0'));
         return passes.toString();
     }
 
@@ -232,7 +232,7 @@ class FilterTest {
     @Test
     void matchesRegularExpressionsInLinearTime() {
         Instance instance = inZone("a".repeat(100_000));
-        assertFalse(Filter.parse("zone matches \"^(a+)+$b\"").matches(instance, FilterTest::noLimit));
+        assertFalse(Filter.parse("zone matches \"^(a+)+$b\"").test(instance, FilterTest::noLimit));
     }
 
     @Test
@@ -244,8 +244,8 @@ class FilterTest {
                 throw new IllegalStateException("enough");
             }
         };
-        Filter filter = Filter.parse("zone matches \"(a|b)*c\"");
-        assertThrows(IllegalStateException.class, () -> filter.matches(instance, limit));
+        Expression filter = Filter.parse("zone matches \"(a|b)*c\"");
+        assertThrows(IllegalStateException.class, () -> filter.test(instance, limit));
     }
 
     /** Random text is either parsed or rejected with a {@link FilterException} whose position is within the text. */
@@ -307,8 +307,8 @@ class FilterTest {
             }
             String text = String.join(random.nextInt(5) == 0 ? "" : " ", words);
             try {
-                Filter filter = Filter.parse(text);
-                RECORDS.forEach(record -> filter.matches(record, FilterTest::noLimit));
+                Expression filter = Filter.parse(text);
+                RECORDS.forEach(record -> filter.test(record, FilterTest::noLimit));
                 parsed++;
             } catch (FilterException refused) {
                 int position = Integer.parseInt(

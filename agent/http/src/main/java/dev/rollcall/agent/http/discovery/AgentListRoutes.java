@@ -134,7 +134,7 @@ public final class AgentListRoutes {
                     entry.agent().id().equals(own.id()) && (own.role().equals("client") || mayBeMember(entry, stored));
             if (all.stream().noneMatch(isOwn.and(Entry::alive))) {
                 all.removeIf(isOwn);
-                all.add(new Entry(own, true, ""));
+                all.add(new Entry(own, true, "", false));
             }
             byName.forEach((name, row) -> {
                 if (!name.isEmpty()
@@ -186,7 +186,8 @@ public final class AgentListRoutes {
                         NodeState.NONE,
                         List.of()),
                 row.getValue("term") != null,
-                "");
+                "",
+                false);
     }
 
     private static Future<List<Entry>> readable(RoutingContext context, List<Entry> all) {

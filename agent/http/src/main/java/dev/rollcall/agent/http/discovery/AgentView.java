@@ -17,9 +17,4 @@ public record AgentView(
         String role,
         Supplier<@Nullable String> upstream,
         BooleanSupplier holdsStore,
-        Function<Boolean, @Nullable JsonObject> xds) {
-    /** Creates the view of an agent without a store. */
-    public AgentView(String id, String role, Supplier<@Nullable String> upstream) {
-        this(id, role, upstream, () -> false, detailed -> null);
-    }
-}
+        Function<Boolean, @Nullable JsonObject> xds) {}

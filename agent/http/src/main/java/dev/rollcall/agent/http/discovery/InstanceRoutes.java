@@ -117,11 +117,8 @@ public final class InstanceRoutes {
             List<String> fields, BiFunction<RoutingContext, RequestBody, Future<JsonObject>> handler) {
         return context -> bodies.read(
                 context,
-                body -> Future.succeededFuture(body)
-                        .compose(bytes -> handler.apply(
-                                context,
-                                RequestBody.parse(
-                                        bytes.length == 0 ? Buffer.buffer("{}") : Buffer.buffer(bytes), fields))));
+                body -> Future.succeededFuture(body.length == 0 ? Buffer.buffer("{}") : Buffer.buffer(body))
+                        .compose(json -> handler.apply(context, RequestBody.parse(json, fields))));
     }
 
     private Future<JsonObject> put(RoutingContext context, byte[] body) {
@@ -257,7 +254,7 @@ public final class InstanceRoutes {
     }
 
     private Future<JsonObject> deregister(RoutingContext context) {
-        String service = Labels.of(DiscoveryRoutes.serviceOf(context));
+        String service = DiscoveryRoutes.serviceOf(context);
         return external.deregister(permit(context), service, context.pathParam("id"))
                 .map(id -> JsonObject.of("service", service, "id", id));
     }

@@ -15,14 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Confirms that the lost instances of a protected service are gone, so that all agents remove them. */
-final class LossConfirmationHandler {
+record LossConfirmationHandler(EndpointTable table) {
     private static final Logger LOG = LoggerFactory.getLogger(LossConfirmationHandler.class);
-
-    private final EndpointTable table;
-
-    LossConfirmationHandler(EndpointTable table) {
-        this.table = table;
-    }
 
     void confirm(RoutingContext context) {
         String service = DiscoveryRoutes.serviceOf(context);

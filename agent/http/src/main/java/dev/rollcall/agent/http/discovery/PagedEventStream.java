@@ -101,7 +101,7 @@ final class PagedEventStream implements PartStream.Source {
         });
     }
 
-    private void send(PagedList.Parts parts, PartStream stream, Promise<Void> sent) {
+    private void send(PagedList.Parts<?> parts, PartStream stream, Promise<Void> sent) {
         if (!parts.hasNext() || context.response().closed()) {
             sent.complete();
             return;

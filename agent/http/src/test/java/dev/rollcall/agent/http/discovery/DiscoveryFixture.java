@@ -7,6 +7,7 @@ import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.etcd.rpc.MemoryBackend;
 import dev.rollcall.agent.grpc.ServerTransport;
 import dev.rollcall.agent.http.discovery.DiscoveryRoutes.Limits;
+import dev.rollcall.agent.http.request.VoterClient;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.agent.registration.Registrar;
@@ -98,7 +99,12 @@ final class DiscoveryFixture implements AutoCloseable {
                 new AgentIdentity("n1", 7),
                 LocalServicesOptions.of(List.of(payments), Duration.ofMillis(100)),
                 EndpointTable.withProtection(vertx, store, HostResolver.ofSuspects(vertx)::resolve));
-        catalog = new Catalog(vertx, registry.table(), filters, 10_000);
+        catalog = new Catalog(
+                vertx,
+                registry.table(),
+                filters,
+                10_000,
+                new VoterClient(vertx, () -> null, null, Catalog.MAX_QUERIES));
         DnsResolver dns = new DnsResolver(new DnsZone(DnsZone.DEFAULT_DOMAIN), registry.table(), 0);
         routes = new DiscoveryRoutes(
                 registry,
@@ -110,7 +116,7 @@ final class DiscoveryFixture implements AutoCloseable {
                         ""),
                 catalog,
                 dns,
-                new AgentView("n1", "client", () -> upstream),
+                new AgentView("n1", "client", () -> upstream, () -> false, detailed -> null),
                 new Limits(MAX_STREAMS, MAX_LISTS, heartbeatMs),
                 TestGate.of(vertx, backend));
         routes.mountOn(router);

@@ -18,21 +18,18 @@ public final class ConsulResponse {
     private ConsulResponse() {}
 
     /**
-     * Headers of a response that was read from the store.
+     * Sets the headers of a response that was read from the store.
      *
      * @param index index for the next blocking query; 0 is sent as 1, because clients do not block with index 0
      * @param ageMs time since the data was last known to be current
      * @param knownLeader whether the store has a leader
      */
-    public record Meta(long index, long ageMs, boolean knownLeader) {
-        /** Sets the headers. */
-        public void set(RoutingContext context) {
-            context.response()
-                    .putHeader("X-Consul-Index", Long.toString(Math.max(1, index)))
-                    .putHeader("X-Consul-KnownLeader", Boolean.toString(knownLeader))
-                    .putHeader("X-Consul-LastContact", Long.toString(Math.max(0, ageMs)))
-                    .putHeader("X-Consul-Effective-Consistency", consistency(context));
-        }
+    public static void setMeta(RoutingContext context, long index, long ageMs, boolean knownLeader) {
+        context.response()
+                .putHeader("X-Consul-Index", Long.toString(Math.max(1, index)))
+                .putHeader("X-Consul-KnownLeader", Boolean.toString(knownLeader))
+                .putHeader("X-Consul-LastContact", Long.toString(Math.max(0, ageMs)))
+                .putHeader("X-Consul-Effective-Consistency", consistency(context));
     }
 
     private static String consistency(RoutingContext context) {

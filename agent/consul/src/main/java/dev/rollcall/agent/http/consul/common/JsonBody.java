@@ -132,7 +132,7 @@ public final class JsonBody extends JsonReader {
         return new JsonBody(json);
     }
 
-    private static String normalized(String name) {
+    public static String normalized(String name) {
         return name.replace("_", "").toLowerCase(Locale.ROOT);
     }
 

@@ -24,33 +24,17 @@ import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.json.JsonArray;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /** Handlers of {@code /v1/kv}. */
-final class KeyHandlers {
+record KeyHandlers(
+        EtcdClient client,
+        KeyOperations keys,
+        Sessions sessions,
+        QueryRunner queries,
+        BodyMemory memory,
+        BodyReader bodies) {
     private static final String PATH = "/v1/kv/";
-
-    private final EtcdClient client;
-    private final KeyOperations keys;
-    private final Sessions sessions;
-    private final QueryRunner queries;
-    private final BodyMemory memory;
-    private final BodyReader bodies;
-
-    KeyHandlers(
-            EtcdClient client,
-            BooleanSupplier authentication,
-            Sessions sessions,
-            QueryRunner queries,
-            BodyMemory memory) {
-        this.client = client;
-        this.keys = new KeyOperations(client, authentication);
-        this.sessions = sessions;
-        this.queries = queries;
-        this.memory = memory;
-        this.bodies = new BodyReader(memory, KvRoutes.MAX_VALUE_BYTES);
-    }
 
     void get(RoutingContext context) {
         ByteString key = RequestPath.after(PATH, context);

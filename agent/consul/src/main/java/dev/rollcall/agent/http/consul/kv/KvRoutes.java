@@ -7,6 +7,7 @@ import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.consul.AgentSessions;
+import dev.rollcall.agent.consul.KeyOperations;
 import dev.rollcall.agent.consul.NodeChecks;
 import dev.rollcall.agent.consul.RangeWatches;
 import dev.rollcall.agent.consul.Sessions;
@@ -14,6 +15,7 @@ import dev.rollcall.agent.consul.txn.Transactions;
 import dev.rollcall.agent.http.AllowedMethods;
 import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.body.BodyMemory;
+import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.agent.http.consul.common.BlockingQueries;
 import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.common.ConsulErrors;
@@ -121,9 +123,11 @@ public final class KvRoutes {
         Sessions sessions = new Sessions(client, node, agentSessions, creator);
         QueryRunner queries = new QueryRunner(
                 blockingQueries, watches, backend, () -> table.isOutdated() ? Math.max(1, table.ageMs()) : 0);
+        KeyOperations keys = new KeyOperations(client, gate::isAuthenticationEnabled);
+        BodyReader bodies = new BodyReader(memory, MAX_VALUE_BYTES);
         return new Handlers(
-                new KeyHandlers(client, gate::isAuthenticationEnabled, sessions, queries, memory),
-                new SessionHandlers(sessions, queries, memory),
+                new KeyHandlers(client, keys, sessions, queries, memory, bodies),
+                new SessionHandlers(sessions, queries, memory, bodies),
                 new TxnHandler(
                         new Transactions(client, gate::isAuthenticationEnabled, sessions),
                         gate,

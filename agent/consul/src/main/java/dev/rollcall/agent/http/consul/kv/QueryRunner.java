@@ -15,38 +15,29 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
-/** Executes read requests; a blocking query only after its keys have changed, or after its wait time. */
-public final class QueryRunner {
-    private final RangeWatches watches;
-    private final BlockingQueries blockingQueries;
-    private final Backend backend;
-    private final LongSupplier outdatedMs;
-
-    /** @param outdatedMs returns for how long the store has not been known to have a leader; 0 if it has one */
-    public QueryRunner(
-            BlockingQueries blockingQueries, RangeWatches watches, Backend backend, LongSupplier outdatedMs) {
-        this.blockingQueries = blockingQueries;
-        this.watches = watches;
-        this.backend = backend;
-        this.outdatedMs = outdatedMs;
-    }
+/**
+ * Executes read requests; a blocking query only after its keys have changed, or after its wait time.
+ *
+ * @param outdatedMs returns for how long the store has not been known to have a leader; 0 if it has one
+ */
+record QueryRunner(BlockingQueries blockingQueries, RangeWatches watches, Backend backend, LongSupplier outdatedMs) {
 
     /**
      * Fails a query that has found its keys unchanged since {@link Mode#awaitedIndex}, so that it waits again. A wait also
      * ends if the store has compacted the index.
      */
-    public static final class Unchanged extends RuntimeException {
+    static final class Unchanged extends RuntimeException {
         private final long revision;
 
         /** @param revision revision at which the keys were read */
-        public Unchanged(long revision) {
+        Unchanged(long revision) {
             super(null, null, false, false);
             this.revision = revision;
         }
     }
 
     /** Reads the data and sends the response. */
-    public interface Query {
+    interface Query {
         Future<Void> respond(Mode mode);
     }
 
@@ -58,13 +49,13 @@ public final class QueryRunner {
      * @param awaitedIndex index of the client, if the query may fail with {@link Unchanged}; otherwise 0
      * @param outdatedMs age of the data; 0 if it is current
      */
-    public record Mode(boolean stale, long unchangedIndex, long awaitedIndex, long outdatedMs) {
+    record Mode(boolean stale, long unchangedIndex, long awaitedIndex, long outdatedMs) {
         /** Sets the headers of a response with data of this revision. */
-        public void setHeaders(RoutingContext context, long revision) {
+        void setHeaders(RoutingContext context, long revision) {
             // The index is the revision of the read, because the end of a session leaves no trace in the key.
             // Clients take a new index for a change.
-            new ConsulResponse.Meta(unchangedIndex == 0 ? revision : unchangedIndex, outdatedMs, outdatedMs == 0)
-                    .set(context);
+            ConsulResponse.setMeta(
+                    context, unchangedIndex == 0 ? revision : unchangedIndex, outdatedMs, outdatedMs == 0);
         }
     }
 
@@ -78,7 +69,7 @@ public final class QueryRunner {
     }
 
     /** @param keys keys whose changes end a blocking query */
-    public void run(RoutingContext context, List<KeyRange> keys, Query query) {
+    void run(RoutingContext context, List<KeyRange> keys, Query query) {
         BlockingParameters blocking = BlockingParameters.parse(context);
         // An index above 2^63, which is negative here, is no revision: the response has a valid one.
         if (blocking.index() <= 0) {

@@ -21,20 +21,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Handlers of {@code /v1/session}. */
-final class SessionHandlers {
+record SessionHandlers(Sessions sessions, QueryRunner queries, BodyMemory memory, BodyReader bodies) {
     private static final String PATH = "/v1/session/";
-
-    private final Sessions sessions;
-    private final QueryRunner queries;
-    private final BodyMemory memory;
-    private final BodyReader bodies;
-
-    SessionHandlers(Sessions sessions, QueryRunner queries, BodyMemory memory) {
-        this.sessions = sessions;
-        this.queries = queries;
-        this.memory = memory;
-        this.bodies = new BodyReader(memory, KvRoutes.MAX_VALUE_BYTES);
-    }
 
     void create(RoutingContext context) {
         bodies.read(context, body -> sessions.create(parse(body), ToleratedRequests.of(ApiRequest.of(context))))

@@ -8,10 +8,11 @@ import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.Json;
 import io.vertx.ext.web.RoutingContext;
+import java.util.List;
 import java.util.stream.Collectors;
 
 /** Encodes a list as JSON, and reads each part from the store when it is due. */
-public final class StoreList {
+final class StoreList {
     /** Memory reserved for a part. */
     static final long PART_BYTES = 2 << 20;
 
@@ -22,9 +23,8 @@ public final class StoreList {
      *
      * @param allowEmpty whether an empty list is a result, and not 404
      */
-    public static Future<Void> send(
+    static Future<Void> send(
             RoutingContext context, QueryRunner.Mode mode, ListSource source, BodyMemory memory, boolean allowEmpty) {
-        boolean pretty = context.request().params().contains("pretty");
         return PartStream.send(
                 context,
                 () -> memory.queued() > 0,
@@ -32,24 +32,30 @@ public final class StoreList {
                         PART_BYTES,
                         () -> source.next().compose(elements -> {
                             boolean last = source.isDone();
-                            boolean first = !context.response().headWritten();
-                            if (elements.isEmpty() && !last) {
-                                return Future.succeededFuture();
-                            }
-                            if (first) {
+                            if (!context.response().headWritten() && (last || !elements.isEmpty())) {
                                 mode.setHeaders(context, source.revision());
                                 if (elements.isEmpty() && !allowEmpty) {
                                     return context.response().setStatusCode(404).end();
                                 }
-                                ConsulResponse.jsonHead(context);
                             }
-                            String before = first ? "[" : elements.isEmpty() ? "" : ",";
-                            return stream.write(
-                                    Buffer.buffer(elements.stream()
-                                            .map(element ->
-                                                    pretty ? Json.encodePrettily(element) : Json.encode(element))
-                                            .collect(Collectors.joining(",", before, last ? "]" : ""))),
-                                    last);
+                            return write(context, stream, "[", elements, last ? "]" : "");
                         })));
+    }
+
+    /** Writes a part of a list. Only the first one gets {@code begin}, and only the last one has an {@code end}. */
+    static Future<Void> write(RoutingContext context, PartStream stream, String begin, List<?> elements, String end) {
+        if (elements.isEmpty() && end.isEmpty()) {
+            return Future.succeededFuture();
+        }
+        boolean first = !context.response().headWritten();
+        if (first) {
+            ConsulResponse.jsonHead(context);
+        }
+        boolean pretty = context.request().params().contains("pretty");
+        String before = first ? begin : elements.isEmpty() ? "" : ",";
+        String text = elements.stream()
+                .map(element -> pretty ? Json.encodePrettily(element) : Json.encode(element))
+                .collect(Collectors.joining(",", before, end));
+        return stream.write(Buffer.buffer(text), !end.isEmpty());
     }
 }

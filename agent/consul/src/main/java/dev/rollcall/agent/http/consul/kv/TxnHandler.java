@@ -13,36 +13,19 @@ import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.Future;
-import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 /** Handler of {@code /v1/txn}. */
-final class TxnHandler {
+record TxnHandler(
+        Transactions transactions, Gate gate, QueryRunner queries, BodyMemory bodyMemory, BodyMemory resultMemory) {
     private static final String PENDING = TxnHandler.class.getName();
 
-    private final Transactions transactions;
-    private final Gate gate;
-    private final QueryRunner queries;
-    private final BodyMemory bodyMemory;
-    private final BodyMemory resultMemory;
-    private final BodyReader bodies;
-
-    TxnHandler(
-            Transactions transactions, Gate gate, QueryRunner queries, BodyMemory bodyMemory, BodyMemory resultMemory) {
-        this.transactions = transactions;
-        this.gate = gate;
-        this.queries = queries;
-        this.bodyMemory = bodyMemory;
-        this.resultMemory = resultMemory;
-        this.bodies = new BodyReader(bodyMemory, KvRoutes.MAX_VALUE_BYTES);
-    }
-
     void handle(RoutingContext context) {
+        BodyReader bodies = new BodyReader(bodyMemory, KvRoutes.MAX_VALUE_BYTES);
         bodies.read(context, body -> {
                     List<Operation> operations = TxnBody.parse(body);
                     if (operations.stream().noneMatch(Operation::isWrite)) {
@@ -115,29 +98,14 @@ final class TxnHandler {
         String end =
                 "]," + new JsonObject().putNull("Errors").mergeIn(meta).encode().substring(1);
         return PartStream.send(context, () -> bodyMemory.queued() + resultMemory.queued() > 0, stream -> {
-            Supplier<Future<Void>> part =
-                    () -> results.next().compose(entries -> send(context, stream, entries, results.isDone(), end));
+            Supplier<Future<Void>> part = () -> results.next().compose(entries -> {
+                List<JsonObject> wrapped = entries.stream()
+                        .map(entry -> JsonObject.of("KV", entry))
+                        .toList();
+                return StoreList.write(context, stream, "{\"Results\":[", wrapped, results.isDone() ? end : "");
+            });
             // The response to a write that has succeeded should not wait for memory, and fail.
             return results.isSmall() ? part.get() : resultMemory.hold(StoreList.PART_BYTES, part);
         });
-    }
-
-    private static Future<Void> send(
-            RoutingContext context, PartStream stream, List<JsonObject> entries, boolean last, String end) {
-        if (entries.isEmpty() && !last) {
-            return Future.succeededFuture();
-        }
-        boolean first = !context.response().headWritten();
-        if (first) {
-            ConsulResponse.jsonHead(context);
-        }
-        boolean pretty = context.request().params().contains("pretty");
-        String before = first ? "{\"Results\":[" : entries.isEmpty() ? "" : ",";
-        return stream.write(
-                Buffer.buffer(entries.stream()
-                        .map(entry -> JsonObject.of("KV", entry))
-                        .map(result -> pretty ? result.encodePrettily() : result.encode())
-                        .collect(Collectors.joining(",", before, last ? end : ""))),
-                last);
     }
 }

@@ -6,7 +6,6 @@ import dev.rollcall.agent.catalog.filter.FilterException;
 import dev.rollcall.agent.catalog.filter.FilterFields;
 import dev.rollcall.agent.catalog.filter.InterruptibleText;
 import dev.rollcall.agent.http.consul.query.JsonFields.Selector;
-import dev.rollcall.agent.http.consul.query.Schema.Kind;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;

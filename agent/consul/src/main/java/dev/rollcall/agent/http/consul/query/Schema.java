@@ -1,6 +1,6 @@
 package dev.rollcall.agent.http.consul.query;
 
-import dev.rollcall.agent.catalog.filter.FilterFields.Operator;
+import dev.rollcall.agent.catalog.filter.FilterFields.Kind;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -9,25 +9,6 @@ import java.util.TreeMap;
  * documentation.
  */
 public final class Schema {
-    /** Type of a field, which determines the valid operators. */
-    enum Kind {
-        TEXT,
-        NUMBER,
-        BOOLEAN,
-        LIST,
-        /** A map from keys to texts; {@code Meta.version} selects one. */
-        MAP,
-        /** A map from keys to objects. */
-        OBJECTS;
-
-        boolean allows(Operator operator) {
-            return switch (operator) {
-                case EQUAL -> this == TEXT || this == NUMBER || this == BOOLEAN;
-                case MATCHES -> this == TEXT;
-                case CONTAINS, IS_EMPTY -> this != NUMBER && this != BOOLEAN;
-            };
-        }
-    }
 
     /** Elements of {@code /v1/health/service}. */
     public static final Schema HEALTH = new Schema()

@@ -221,7 +221,7 @@ public final class TableQueries {
         boolean outdated = lookup.isOutdated();
         // Clients reject responses beyond a maximum age, so the few seconds between two queries of the store are not
         // reported.
-        new ConsulResponse.Meta(index, outdated ? lookup.ageMs() : 0, !outdated).set(context);
+        ConsulResponse.setMeta(context, index, outdated ? lookup.ageMs() : 0, !outdated);
         if (context.request().params().contains("cached")) {
             // The table is the cache that a watch keeps current.
             context.response()

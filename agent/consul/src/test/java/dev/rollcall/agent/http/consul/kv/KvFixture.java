@@ -13,6 +13,7 @@ import dev.rollcall.agent.etcd.MemberBackend;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
 import dev.rollcall.agent.grpc.ServerTransport;
 import dev.rollcall.agent.http.consul.common.BlockingQueries;
+import dev.rollcall.agent.http.request.VoterClient;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.registry.agents.NodeList;
@@ -182,6 +183,6 @@ final class KvFixture implements AutoCloseable {
     }
 
     Catalog catalog() {
-        return new Catalog(vertx, table, false, 0);
+        return new Catalog(vertx, table, false, 0, new VoterClient(vertx, () -> null, null, Catalog.MAX_QUERIES));
     }
 }
