@@ -5,7 +5,6 @@ import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.client.RangePages;
-import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.store.ContextLoop;
 import dev.rollcall.net.store.LeaseKeeper;
 import dev.rollcall.registry.table.Lookup;
@@ -132,7 +131,7 @@ public final class AgentSessions {
         return SessionUsers.asAny(users.own(), client -> Sessions.renew(client, session))
                 .<Void>mapEmpty()
                 .recover(cause -> Future.failedFuture(
-                        StoreErrors.isDenied(cause)
+                        SessionUsers.isDenied(cause)
                                 ? new RefusedOperation(
                                         RefusedOperation.Kind.DENIED,
                                         "Permission denied: this agent cannot renew or end the session ("
@@ -254,7 +253,7 @@ public final class AgentSessions {
         }
 
         private void warnIfDenied(Throwable cause) {
-            if (StoreErrors.isDenied(cause) && warned.compareAndSet(false, true)) {
+            if (SessionUsers.isDenied(cause) && warned.compareAndSet(false, true)) {
                 LOG.warn(
                         "Consul sessions: cannot renew session {}, which ends with its locks within {} s ({}): permit --agent-user to write consul/",
                         Json.encode(session.id()),

@@ -2,7 +2,9 @@ package dev.rollcall.agent.consul;
 
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.http.StoreErrors;
+import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.HashMap;
@@ -61,8 +63,17 @@ final class SessionUsers {
     static <T> Future<T> asAny(List<EtcdClient> users, Function<EtcdClient, Future<T>> operation) {
         return operation
                 .apply(users.get(0))
-                .recover(cause -> users.size() > 1 && StoreErrors.isDenied(cause)
+                .recover(cause -> users.size() > 1 && isDenied(cause)
                         ? asAny(users.subList(1, users.size()), operation)
                         : Future.failedFuture(cause));
+    }
+
+    static boolean isDenied(Throwable cause) {
+        return EtcdError.AUTH_FAILED.matches(cause)
+                || EtcdError.USER_EMPTY.matches(cause)
+                || EtcdError.AUTH_OLD_REVISION.matches(cause)
+                || (cause instanceof EtcdException error
+                        && (error.code() == GrpcStatus.PERMISSION_DENIED
+                                || error.code() == GrpcStatus.UNAUTHENTICATED));
     }
 }

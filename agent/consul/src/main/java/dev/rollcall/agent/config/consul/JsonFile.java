@@ -17,22 +17,12 @@ import java.util.List;
 import java.util.Map;
 
 /** Parses a JSON file into fields with their lines. As in Consul, null is the same as a missing field. */
-final class JsonFile {
+record JsonFile(Path file, JsonParser parser, List<String> warnings) {
     private static final JsonFactory FACTORY = JsonFactory.builder()
             .streamReadConstraints(StreamReadConstraints.builder()
                     .maxNestingDepth(Field.MAX_DEPTH)
                     .build())
             .build();
-
-    private final Path file;
-    private final JsonParser parser;
-    private final List<String> warnings;
-
-    private JsonFile(Path file, JsonParser parser, List<String> warnings) {
-        this.file = file;
-        this.parser = parser;
-        this.warnings = warnings;
-    }
 
     static List<Field> parse(Path file, String text, List<String> warnings) throws ConfigException {
         try (JsonParser parser = FACTORY.createParser(text)) {

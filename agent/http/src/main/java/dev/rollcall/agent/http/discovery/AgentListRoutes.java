@@ -14,6 +14,7 @@ import dev.rollcall.registry.agents.AgentRecord;
 import dev.rollcall.registry.local.Presence;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Lookup;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -229,7 +230,9 @@ public final class AgentListRoutes {
         }
     }
 
+    /** An agent that holds single services would have to load each one. */
     private String registeredName(String label) {
-        return table.snapshot().service(label).registeredName();
+        Lookup.Found found = table.holdsAll() ? table.inspect(label).result() : null;
+        return found == null ? label : found.view().registeredName();
     }
 }

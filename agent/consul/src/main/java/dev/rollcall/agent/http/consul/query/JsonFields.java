@@ -16,12 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Evaluates filters on the JSON objects of responses, as Consul does. A selector that passes through a list, such as
  * {@code Checks.Status}, matches if any element of the list does, also with a negated operator.
  */
-final class JsonFields implements FilterFields<Selector, JsonFields.Condition> {
-    private final Schema schema;
-
-    JsonFields(Schema schema) {
-        this.schema = schema;
-    }
+record JsonFields(Schema schema) implements FilterFields<Selector, JsonFields.Condition> {
 
     /** A condition on a JSON object. */
     interface Condition {
