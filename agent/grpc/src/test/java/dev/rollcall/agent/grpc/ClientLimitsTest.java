@@ -160,8 +160,12 @@ class ClientLimitsTest {
         getFifteenTimes(port);
         ClientMemoryLimiter memory = server.memory();
         server.until("a connection is closed", () -> memory.closedConnections() > 0);
-        server.until("responses are accepted", () -> memory.heldBytes() < memory.maxResponseBytes());
-        new TestCall(reader, TestService.GET).send(TestService.key("k")).awaitResponse();
+        // Calls of the other connections can still arrive, and take the memory again.
+        server.until(
+                "responses are accepted",
+                () -> new TestCall(reader, TestService.GET)
+                        .send(TestService.key("k"))
+                        .awaitSuccess());
         nonReading.forEach(GrpcChannel::close);
         server.until("all memory is released", this::isAllReleased);
     }

@@ -46,6 +46,10 @@ final class TestCall implements ResponseListener {
         channel.eventLoop().execute(stream::cancel);
     }
 
+    boolean awaitSuccess() {
+        return Await.value(response.future().map(true).otherwise(false));
+    }
+
     Http2Headers awaitHeaders() {
         return Await.value(headers.future());
     }
