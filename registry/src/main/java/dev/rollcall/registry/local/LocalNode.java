@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.apiguardian.api.API;
 import org.slf4j.Logger;
@@ -150,7 +151,8 @@ public final class LocalNode {
         registered.clear();
         registered.putAll(added);
         if (started && !stopped) {
-            checks.define("this node", valid, reloaded);
+            checks.define(
+                    "this node", valid, reloaded ? Set.of(Status.STARTING, Status.CRITICAL) : Set.of(Status.STARTING));
             publish();
         }
     }

@@ -461,7 +461,7 @@ public final class LocalServices {
         return loop.call(() -> {
             Registration registration = registrations.require(service, id);
             if (!registration.report(checkId, status, output)) {
-                throw UnknownServiceException.check(service, id, checkId);
+                throw UnknownServiceException.check(registration.definition(), checkId);
             }
             if (file != null) {
                 file.renewed(registration);

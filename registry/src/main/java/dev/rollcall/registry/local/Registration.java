@@ -12,6 +12,7 @@ import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.DnsLabel;
+import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceOrigin;
@@ -20,14 +21,13 @@ import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Compare;
-import io.netty.util.NetUtil;
 import io.vertx.core.Future;
-import java.net.InetAddress;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -295,15 +295,17 @@ final class Registration implements InstanceReconciler.Desired {
         }
         boolean moved = !Objects.equals(updated.address(), definition.address());
         if (moved || !isStarted()) {
-            warnIfUnusable(updated.name() + "/" + updated.id(), String.valueOf(updated.address()));
+            HostPort.problemOf(String.valueOf(updated.address()))
+                    .ifPresent(problem -> LOG.warn("{}/{} {}", updated.name(), updated.id(), problem));
         }
         if (!updated.equals(definition)) {
             if (moved && isStarted()) {
                 LOG.info("{}: address changed from {} to {}", name(), definition.address(), updated.address());
             }
+            Set<Status> keepTraffic = keepTraffic(moved || updated.port() != definition.port());
             definition = updated;
             reconciler.logNext();
-            checks.define(name(), updated.checks(), isConfigured());
+            checks.define(name(), updated.checks(), keepTraffic);
         }
         if (!isStarted()) {
             start();
@@ -318,17 +320,12 @@ final class Registration implements InstanceReconciler.Desired {
         reconciler.start(isNew);
     }
 
-    private static void warnIfUnusable(String name, String address) {
-        InetAddress literal = NetUtil.createInetAddressFromIpAddressString(address);
-        if (address.contains(":") && !NetUtil.isValidIpV6Address(address)) {
-            LOG.warn("{} gets no traffic: correct its invalid IPv6 address {}", name, address);
-        } else if (literal != null && literal.isAnyLocalAddress()) {
-            LOG.warn(
-                    "{} is registered at the wildcard address {}, at which clients reach only their own host: set the address of"
-                            + " the service's host",
-                    name,
-                    address);
+    /** A reload never interrupts traffic. A request does if it names another endpoint, which the earlier checks have not examined. */
+    private Set<Status> keepTraffic(boolean otherEndpoint) {
+        if (isConfigured()) {
+            return Set.of(Status.STARTING, Status.CRITICAL);
         }
+        return otherEndpoint && shared.origin() == InstanceOrigin.AGENT ? Set.of() : Set.of(Status.STARTING);
     }
 
     private Future<Void> save() {

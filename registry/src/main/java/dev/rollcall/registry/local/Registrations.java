@@ -345,7 +345,7 @@ final class Registrations {
         Registration registration = requireChangeable(service, id);
         List<CheckDefinition> checks = new ArrayList<>(registration.declared().checks());
         if (!checks.removeIf(check -> check.id().equals(checkId))) {
-            throw UnknownServiceException.check(service, id, checkId);
+            throw UnknownServiceException.check(registration.declared(), checkId);
         }
         return change(registration, registration.declared().withChecks(checks), user);
     }

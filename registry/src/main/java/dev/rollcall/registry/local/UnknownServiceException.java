@@ -1,5 +1,8 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.ServiceDefinition;
+
 /** Thrown if a service, an instance or a check is not registered by this agent. */
 public final class UnknownServiceException extends RuntimeException {
     private UnknownServiceException(String message) {
@@ -16,7 +19,9 @@ public final class UnknownServiceException extends RuntimeException {
                 "service '" + service + "' with id '" + id + "' is not registered by this agent: register it first");
     }
 
-    static UnknownServiceException check(String service, String id, String checkId) {
-        return new UnknownServiceException("service " + service + "/" + id + " has no check '" + checkId + "'");
+    static UnknownServiceException check(ServiceDefinition service, String checkId) {
+        return new UnknownServiceException("service " + service.name() + "/" + service.registeredId()
+                + " has no check '" + checkId + "', only "
+                + service.checks().stream().map(CheckDefinition::id).toList());
     }
 }

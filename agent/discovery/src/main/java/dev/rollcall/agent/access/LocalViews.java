@@ -1,6 +1,7 @@
 package dev.rollcall.agent.access;
 
 import dev.rollcall.agent.http.request.ApiRequest;
+import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.check.CheckView;
 import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.local.LocalServices;
@@ -52,5 +53,18 @@ public final class LocalViews {
                 checks,
                 local.refusal(),
                 local.ownAddress());
+    }
+
+    /** Whether a request has registered an instance with an id that is unique only in its service. Other services can have it too. */
+    public static boolean sharesIds(LocalService local) {
+        return !local.configured()
+                && local.instance().id().equals(Labels.of(local.instance().registeredId()));
+    }
+
+    /** Returns the instances that an id without a service means: those that share their ids count only if there is no other. */
+    public static List<LocalService> ownersOfId(List<LocalService> found) {
+        List<LocalService> unique =
+                found.stream().filter(one -> !sharesIds(one)).toList();
+        return unique.isEmpty() ? found : unique;
     }
 }

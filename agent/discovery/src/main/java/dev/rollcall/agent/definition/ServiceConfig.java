@@ -4,12 +4,14 @@ import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.Values;
 import dev.rollcall.net.text.Labels;
 import dev.rollcall.net.text.TextFile;
+import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -43,8 +45,12 @@ public final class ServiceConfig {
         try {
             YamlNode.Mapping mapping = YamlNode.parseBody(TextFile.decode(Path.of("the body"), body))
                     .known(SERVICE_KEYS);
-            return new ServiceConfig(false, warnings)
+            ServiceDefinition service = new ServiceConfig(false, warnings)
                     .service(mapping, agreed(mapping, "name", name), agreed(mapping, "id", id));
+            Optional.ofNullable(service.address())
+                    .flatMap(HostPort::problemOf)
+                    .ifPresent(problem -> warnings.accept(id + " " + problem));
+            return service;
         } catch (ConfigException | IOException e) {
             throw new InvalidServiceException(String.valueOf(e.getMessage()));
         }

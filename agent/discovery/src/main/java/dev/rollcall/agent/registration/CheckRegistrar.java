@@ -97,7 +97,7 @@ public final class CheckRegistrar {
         return byCheck.apply(id)
                 .compose(all -> permit.requireAny(all, LocalViews::name))
                 .compose(all -> {
-                    List<Future<Instance>> changes = all.stream()
+                    List<Future<Instance>> changes = LocalViews.ownersOfId(all).stream()
                             .map(service -> table.change(Future.succeededFuture(service.instance()), change))
                             .toList();
                     if (changes.isEmpty()) {

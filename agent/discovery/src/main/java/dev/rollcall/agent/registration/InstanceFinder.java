@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +37,7 @@ final class InstanceFinder {
         return byId.apply(Labels.of(id));
     }
 
-    /** @param service null to find an instance of any service, by its exact registered id */
+    /** @param service null to find an instance of any service, by its exact registered id or by {@code service/id} */
     Future<Instance> local(Permit permit, @Nullable String service, String id) {
         if (service == null) {
             return withId(id)
@@ -44,7 +45,9 @@ final class InstanceFinder {
                             .filter(one -> one.instance().registeredId().equals(id))
                             .toList())
                     .compose(found -> permit.requireAny(found, LocalViews::name))
-                    .map(own -> ofAnyService(own, id));
+                    .compose(own ->
+                            own.isEmpty() && id.contains("/") ? qualified(permit, id) : Future.succeededFuture(own))
+                    .map(own -> ofAnyService(LocalViews.ownersOfId(own), id));
         }
         return ofService(permit, Labels.of(service), id)
                 .map(own -> choose(own, id)
@@ -52,6 +55,14 @@ final class InstanceFinder {
                                 404,
                                 "this agent has no instance " + service + "/" + id
                                         + ": register it, or ask its agent")));
+    }
+
+    private Future<List<LocalService>> qualified(Permit permit, String name) {
+        String[] parts = name.split("/", 2);
+        Predicate<LocalService> named =
+                one -> LocalViews.sharesIds(one) && LocalViews.name(one).equals(Labels.of(parts[0]));
+        return withId(parts[1])
+                .compose(all -> permit.requireAny(all.stream().filter(named).toList(), LocalViews::name));
     }
 
     private static Instance ofAnyService(List<LocalService> found, String id) {

@@ -19,6 +19,7 @@ import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.StatusWeights;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import java.time.Duration;
@@ -95,7 +96,7 @@ public final class Registrar {
     /**
      * Registers an instance of this agent, or changes it in place.
      *
-     * @param keepChecks see {@link LocalServices#register}
+     * @param keepChecks see {@link LocalServices#register} and {@link #merged}
      * @return empty if another request has deregistered the instance meanwhile
      */
     public Future<Optional<Instance>> register(
@@ -103,7 +104,8 @@ public final class Registrar {
         return permit.register(
                 given.name(),
                 () -> finder.withId(given.registeredId()).compose(same -> {
-                    ServiceDefinition definition = withDefaults(withId(given, scope, same), zone);
+                    ServiceDefinition definition =
+                            withDefaults(withId(keepChecks ? merged(given, same) : given, scope, same), zone);
                     List<LocalService> replaced = replacedBy(definition, same);
                     return permit.requireAffected(
                                     replaced.stream().map(LocalViews::name).toList())
@@ -111,6 +113,22 @@ public final class Registrar {
                             .compose(written ->
                                     deregisterOthers(permit, definition).map(written));
                 }));
+    }
+
+    /** Keeps what a client cannot write back if it knows only weights by status: a finer weight, the TTL, and the default check. */
+    private static ServiceDefinition merged(ServiceDefinition given, List<LocalService> sameId) {
+        ServiceDefinition.Builder merged = given.toBuilder();
+        for (LocalService local : sameId) {
+            Instance earlier = local.instance();
+            if (LocalViews.sharesIds(local) && earlier.service().equals(given.name())) {
+                merged.ttl(Duration.ofSeconds(earlier.ttlSeconds()))
+                        .portCheck(given.port() != 0 && !local.checks().isEmpty());
+                if (StatusWeights.of(earlier.weight()).equals(given.attributes().weights())) {
+                    merged.weight(earlier.weight());
+                }
+            }
+        }
+        return merged.build();
     }
 
     /** An instance keeps its label, and so its traffic and its drain, if it is registered again in the other scope or by label. */
@@ -143,8 +161,8 @@ public final class Registrar {
     private static List<LocalService> replacedBy(ServiceDefinition definition, List<LocalService> sameId) {
         return sameId.stream()
                 .filter(other -> other.instance().registeredId().equalsIgnoreCase(definition.registeredId()))
-                .filter(other ->
-                        LocalViews.name(other).equals(definition.name()) || scopeOf(definition) == IdScope.AGENT)
+                .filter(other -> LocalViews.name(other).equals(definition.name())
+                        || (scopeOf(definition) == IdScope.AGENT && !LocalViews.sharesIds(other)))
                 .toList();
     }
 
@@ -167,7 +185,7 @@ public final class Registrar {
     private static void requireNotConfigured(LocalService service) {
         if (service.configured()) {
             throw new InvalidServiceException(
-                    "service ID \"" + service.instance().id()
+                    "service ID \"" + service.instance().registeredId()
                             + "\" is defined by the agent's flags or services file: change it there, or use another ID");
         }
     }

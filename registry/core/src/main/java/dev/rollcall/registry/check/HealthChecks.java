@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import org.apiguardian.api.API;
@@ -69,12 +70,12 @@ public final class HealthChecks {
      * @param definitions checks with distinct ids
      */
     public void define(String newInstance, List<CheckDefinition> definitions) {
-        define(newInstance, definitions, false);
+        define(newInstance, definitions, Set.of(Status.STARTING));
     }
 
-    /** @param keepTraffic whether a new check of a healthy instance is passing also if its initial status is critical */
+    /** @param keepTraffic the initial statuses with which a new check of a healthy instance is passing instead */
     @API(status = API.Status.INTERNAL)
-    public void define(String newInstance, List<CheckDefinition> definitions, boolean keepTraffic) {
+    public void define(String newInstance, List<CheckDefinition> definitions, Set<Status> keepTraffic) {
         List<HealthCheck> ended = new ArrayList<>(checks);
         Map<String, HealthCheck> continued = takeContinued(ended, definitions, !instance.equals(newInstance));
         instance = newInstance;
@@ -84,8 +85,7 @@ public final class HealthChecks {
             HealthCheck running = continued.get(definition.id());
             if (running == null) {
                 Status initial = definition.initialStatus();
-                boolean unproven = initial == Status.STARTING || (keepTraffic && initial == Status.CRITICAL);
-                after.add(create(definition, healthy && unproven ? Status.PASSING : initial));
+                after.add(create(definition, healthy && keepTraffic.contains(initial) ? Status.PASSING : initial));
             } else {
                 running.change(newInstance, definition);
                 after.add(running);

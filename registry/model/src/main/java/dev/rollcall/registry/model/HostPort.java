@@ -2,6 +2,10 @@ package dev.rollcall.registry.model;
 
 import dev.rollcall.net.Authority;
 import dev.rollcall.net.text.HostNames;
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
+import java.util.Optional;
+import org.apiguardian.api.API;
 
 /**
  * A validated host name or IP address and a port.
@@ -40,6 +44,23 @@ public record HostPort(String host, int port) {
         } catch (IllegalArgumentException invalid) {
             throw new InvalidServiceException(String.valueOf(invalid.getMessage()));
         }
+    }
+
+    /** Says why clients cannot use a host that {@link #requireHost} accepts. The text follows the name of an instance. */
+    @API(status = API.Status.INTERNAL)
+    public static Optional<String> problemOf(String host) {
+        InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
+        if (host.contains(":") && !NetUtil.isValidIpV6Address(host)) {
+            return Optional.of("gets no traffic: correct its invalid IPv6 address " + host);
+        }
+        if (literal != null && literal.isAnyLocalAddress()) {
+            return Optional.of("is registered at the wildcard address " + host
+                    + ", at which clients reach only their own host: set the address of the service's host");
+        }
+        boolean malformed = literal == null && (host.contains("..") || host.matches("[0-9.]+"));
+        return malformed || host.contains("%")
+                ? Optional.of("is registered at " + host + ", which other hosts cannot resolve: correct the address")
+                : Optional.empty();
     }
 
     static int requirePort(String what, int port) {

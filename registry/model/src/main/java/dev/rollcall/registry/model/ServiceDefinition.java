@@ -364,7 +364,12 @@ public record ServiceDefinition(
 
         /** Disables the TCP check that a service without checks gets, so that it is always passing. */
         public Builder withoutPortCheck() {
-            portCheck = false;
+            return portCheck(false);
+        }
+
+        /** Sets whether a service without checks gets a TCP check of its port. */
+        public Builder portCheck(boolean enabled) {
+            portCheck = enabled;
             return this;
         }
 

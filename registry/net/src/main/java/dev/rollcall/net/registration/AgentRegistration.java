@@ -76,8 +76,9 @@ public final class AgentRegistration {
 
     /** Returns false if the agent does not have the instance. */
     public boolean deregister() {
-        return sendIfKnown("deregister", "DELETE", path, Map.of())
-                || sendIfKnown("deregister", "PUT", "/v1/agent/service/deregister/" + escape(id), Map.of());
+        return throughConsul
+                ? sendIfKnown("deregister", "PUT", "/v1/agent/service/deregister/" + escape(id), Map.of())
+                : sendIfKnown("deregister", "DELETE", path, Map.of());
     }
 
     private boolean sendIfKnown(String action, String method, String route, Map<String, Object> body) {

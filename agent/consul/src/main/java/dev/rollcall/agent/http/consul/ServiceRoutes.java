@@ -27,6 +27,7 @@ import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -114,19 +115,27 @@ final class ServiceRoutes {
                 }));
     }
 
-    /** Sends an object with sorted keys, as Go does. */
+    /** Sends an object with sorted keys, as Go does. An id that is taken gets the name of its service as a prefix. */
     private <T> void sendById(
             RoutingContext context,
             Elements<T> kind,
             Stream<T> all,
             Function<T, String> id,
             Function<T, JsonObject> json) {
-        ListResponses.Format<T> format = new ListResponses.Format<>(
-                "{", "}", one -> ConsulResponse.pieces(context, Json.encode(id.apply(one)) + ":", json.apply(one)));
+        ListResponses.Format<Map.Entry<String, T>> format = new ListResponses.Format<>(
+                "{",
+                "}",
+                one -> ConsulResponse.pieces(context, Json.encode(one.getKey()) + ":", json.apply(one.getValue())));
         queries.select(context, kind, all, found -> {
             Map<String, T> byId = new TreeMap<>();
-            found.forEach(one -> byId.putIfAbsent(id.apply(one), one));
-            queries.send(context, format.parts(byId.values().iterator()));
+            found.forEach(one -> {
+                if (byId.putIfAbsent(id.apply(one), one) != null) {
+                    JsonObject shown = json.apply(one);
+                    byId.putIfAbsent(
+                            shown.getString("Service", shown.getString("ServiceName")) + "/" + id.apply(one), one);
+                }
+            });
+            queries.send(context, format.parts(byId.entrySet().iterator()));
         });
     }
 
@@ -187,7 +196,13 @@ final class ServiceRoutes {
     }
 
     private static Optional<Local> find(List<Local> all, String id) {
-        return all.stream().filter(service -> service.entry().id().equals(id)).findFirst();
+        return all.stream()
+                .filter(service -> service.entry().id().equals(id))
+                .findFirst()
+                .or(() -> all.stream()
+                        .filter(one ->
+                                id.equals(one.entry().name() + "/" + one.entry().id()))
+                        .findFirst());
     }
 
     /** The worst status of all instances of a service on this agent. */
@@ -258,6 +273,9 @@ final class ServiceRoutes {
         TableQueries.read(
                 context,
                 LocalViews.of(ApiRequest.of(context), services, gate),
-                all -> respond.accept(all.stream().map(local).toList()));
+                all -> respond.accept(all.stream()
+                        .sorted(Comparator.comparing(LocalViews::sharesIds))
+                        .map(local)
+                        .toList()));
     }
 }

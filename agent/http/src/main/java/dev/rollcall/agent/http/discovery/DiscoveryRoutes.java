@@ -430,7 +430,6 @@ public final class DiscoveryRoutes {
     }
 
     private static void fail(RoutingContext context) {
-
         RequestFailures.respond(
                 context, DiscoveryErrors.ofQuery(context.failure()), AgentHandlers.MAX_BODY_BYTES, Problem::send);
     }

@@ -168,6 +168,48 @@ class RegistrationApiIT {
     }
 
     @Test
+    void idOfTheAgentLeavesIdsOfOtherServices() {
+        expect(200, "", voter, "PUT /v1/services/Left_1/instances/main" + TTL);
+        expect(200, "", voter, "PUT /v1/services/right/instances/main?scope=agent" + TTL);
+        expect(200, "", voter, "PUT /v1/agent/check/pass/service:main");
+        expect(200, "starting", voter, "GET /v1/services/Left_1/instances/main/checks");
+        expect(200, "'Left_1/main':", voter, "GET /v1/agent/services");
+        expect(200, "'Left_1/service:main':", voter, "GET /v1/agent/checks");
+        expect(200, "'Service':'right'", voter, "GET /v1/agent/service/main");
+        expect(200, "'Service':'Left_1'", voter, "GET /v1/agent/service/Left_1/main");
+        expect(200, "", voter, "PUT /v1/agent/service/deregister/main");
+        expect(404, "", voter, "DELETE /v1/services/right/instances/main");
+        expect(200, "", voter, "PUT /v1/agent/service/deregister/Left_1/main");
+    }
+
+    @Test
+    void writingBackThroughConsulKeepsWhatItCannotShow() {
+        expect(200, "", voter, "PUT /v1/services/back/instances/k1 {'port':1,'weight':33,'ttl':'30s'}");
+        expect(200, "", voter, "PUT /v1/agent/service/register " + expect(200, "", voter, "GET /v1/agent/service/k1"));
+        String record = expect(200, "'weight':33", voter, "DELETE /v1/services/back/instances/k1/override");
+        assertEquals(30, new JsonObject(record).getInteger("ttl"));
+        expect(200, "tcp", voter, "GET /v1/services/back/instances/k1/checks");
+    }
+
+    @Test
+    void newCheckOfAnotherEndpointHasToPass() {
+        expect(200, "passing", voter, "PUT /v1/services/moved/instances/m" + PLAIN);
+        expect(200, "'status':'starting'", voter, "PUT /v1/services/moved/instances/m" + TTL.replace("80", "81"));
+        expect(404, "service:m", voter, "PUT /v1/services/moved/instances/m/checks/other");
+    }
+
+    @Test
+    void unusableAddressGetsAWarning() {
+        for (String address : List.of("1::2::3", "0.0.0.0", "999.1.1.1", "a..b")) {
+            expect(
+                    200,
+                    "'warnings'",
+                    voter,
+                    "PUT /v1/services/odd/instances/o {'port':1,'checks':[],'address':'" + address + "'}");
+        }
+    }
+
+    @Test
     void configuredServicesTakeReportsButNoChanges() {
         expect(400, "flags or services file", voter, "PUT /v1/services/Of_File/instances/F.1" + PLAIN);
         expect(400, "flags or services file", voter, "DELETE /v1/services/Of_File/instances/F.1");

@@ -236,7 +236,8 @@ public final class ConfigLoader {
     private static Set<String> serviceNames(String text) throws ConfigException {
         List<String> names = Values.list(text);
         for (String name : names) {
-            if (!Labels.isName(name)) {
+            // A longer name matches no service, but releases accept it.
+            if (!Labels.isName(name.substring(0, Math.min(name.length(), Labels.MAX_NAME_LENGTH)))) {
                 throw new ConfigException(
                         "service name '" + name + "' is not valid: use letters, digits and _ . : @ -");
             }
