@@ -16,31 +16,16 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Compares Rollcall's DNS server with unbound: both have the same records and get the same queries in turn. */
-public final class DnsBenchmark {
+/** Compares Rollcall's DNS server with unbound: both have the same records and get the same queries in turn, for some seconds. */
+public record DnsBenchmark(Path directory, Path launcher, Path unbound, int rounds, double seconds) {
     private static final String NAME = "orders.service.rollcall.";
     private static final int ENDPOINTS = 5;
     private static final double WARM_UP_S = 5;
-
-    private final Path directory;
-    private final Path launcher;
-    private final Path unbound;
-    private final int rounds;
-    private final double seconds;
 
     /** @param cpuUs processor time of the server per response */
     private record Round(double perSecond, double p50Ms, double p99Ms, double cpuUs) {}
 
     private record Server(String name, ServerProcess process, int port) {}
-
-    /** @param seconds duration of a round */
-    public DnsBenchmark(Path directory, Path launcher, Path unbound, int rounds, double seconds) {
-        this.directory = directory;
-        this.launcher = launcher;
-        this.unbound = unbound;
-        this.rounds = rounds;
-        this.seconds = seconds;
-    }
 
     /**
      * Runs the comparison.

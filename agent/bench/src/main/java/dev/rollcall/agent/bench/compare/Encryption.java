@@ -1,10 +1,10 @@
 package dev.rollcall.agent.bench.compare;
 
 import dev.rollcall.agent.tls.CertificateAuthority;
+import dev.rollcall.agent.tls.CertificateDirectory;
 import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.agent.tls.TlsSettings;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -19,24 +19,20 @@ record Encryption(List<String> flags, TlsCredentials client) {
     /** Creates the files in a directory. */
     static Encryption create(Path directory) throws IOException {
         CertificateAuthority.Validity validity = CertificateAuthority.Validity.of(Duration.ofDays(7));
-        CertificateAuthority authority = CertificateAuthority.create("bench", validity);
-        CertificateAuthority.Issued issued =
-                authority.issue(null, CertificateAuthority.Use.PEER, List.of("127.0.0.1"), validity);
-        Path ca = Files.writeString(directory.resolve("ca.crt"), authority.pem().certificate());
-        Path certificate = Files.writeString(directory.resolve("member.crt"), issued.certificate());
-        Path key = Files.writeString(directory.resolve("member.key"), issued.key());
+        CertificateDirectory authority = CertificateDirectory.open(directory, "ca", validity);
+        var files = authority.issue("member", null, CertificateAuthority.Use.PEER, List.of("127.0.0.1"), validity);
         return new Encryption(
                 List.of(
-                        "--cert-file=" + certificate,
-                        "--key-file=" + key,
-                        "--peer-cert-file=" + certificate,
-                        "--peer-key-file=" + key,
-                        "--peer-trusted-ca-file=" + ca,
+                        "--cert-file=" + files.certificate(),
+                        "--key-file=" + files.key(),
+                        "--peer-cert-file=" + files.certificate(),
+                        "--peer-key-file=" + files.key(),
+                        "--peer-trusted-ca-file=" + authority.caFile(),
                         "--peer-client-cert-auth"),
                 TlsCredentials.of(
                         "bench",
                         new TlsSettings(
-                                new TlsSettings.Files(null, null, ca.toString(), null),
+                                new TlsSettings.Files(null, null, authority.caFile(), null),
                                 TlsSettings.Verification.OF_SERVERS,
                                 TlsSettings.Protocols.DEFAULT)));
     }

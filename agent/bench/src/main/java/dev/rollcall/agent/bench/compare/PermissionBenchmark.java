@@ -12,19 +12,11 @@ import java.util.Locale;
 import java.util.UUID;
 
 /** Compares the lookups of two client agents of a cluster with authentication, of which one requires read permission. */
-public final class PermissionBenchmark {
+public record PermissionBenchmark(Path directory, Path rollcall) {
     private static final String USER = "web";
     private static final int INSTANCES = 5;
     private static final int IN_FLIGHT = 64;
     private static final int WARM_UP_ROUNDS = 3;
-
-    private final Path directory;
-    private final Path rollcall;
-
-    public PermissionBenchmark(Path directory, Path rollcall) {
-        this.directory = directory;
-        this.rollcall = rollcall;
-    }
 
     /** Returns a table of medians in Markdown. The rounds alternate between the agents. */
     public String run(int rounds, int seconds) throws IOException, InterruptedException {

@@ -54,12 +54,12 @@ public final class SubscriberBenchmark implements AutoCloseable {
             measure(writer, first, WARM_UP);
         }
         for (Subscribers.Kind kind : Subscribers.Kind.values()) {
-            log.accept(subscribers + " " + kind.text());
+            log.accept(subscribers + " " + kind.text);
             double heap = liveHeapBytes();
             try (Subscribers all = new Subscribers(endpoint, WATCHED, kind, subscribers)) {
                 measure(writer, all, WARM_UP);
                 Result result = measure(writer, all, changes);
-                String row = row(subscribers + " " + kind.text(), subscribers, result, liveHeapBytes() - heap);
+                String row = row(subscribers + " " + kind.text, subscribers, result, liveHeapBytes() - heap);
                 log.accept(row.trim());
                 rows.append(row);
             }

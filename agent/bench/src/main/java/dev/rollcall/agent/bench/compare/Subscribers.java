@@ -48,14 +48,10 @@ final class Subscribers implements AutoCloseable {
         /** {@code GET /v1/health/service/NAME} of Consul's API, repeated with the index of the last response. */
         BLOCKING_QUERIES("blocking queries");
 
-        private final String text;
+        final String text;
 
         Kind(String text) {
             this.text = text;
-        }
-
-        String text() {
-            return text;
         }
     }
 

@@ -16,7 +16,6 @@ import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.local.DrainCancelledException;
 import dev.rollcall.registry.local.Handover;
 import dev.rollcall.registry.local.LocalServices;
-import dev.rollcall.registry.local.UnknownServiceException;
 import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
@@ -116,9 +115,7 @@ final class AgentHandlers {
     }
 
     private static void sendError(RoutingContext context, Throwable cause) {
-        if (cause instanceof UnknownServiceException unknown) {
-            Problem.send(context, 404, String.valueOf(unknown.getMessage()));
-        } else if (cause instanceof DrainCancelledException) {
+        if (cause instanceof DrainCancelledException) {
             Problem.send(context, 409, "draining was cancelled by another request");
         } else if (cause instanceof TimeoutException) {
             Problem.send(
