@@ -382,10 +382,10 @@ public final class Agent {
                 router,
                 new OperatorRoutes.Parts(
                         config.hostNames(), created.health(), metrics, created.own(), created.probes()));
+        created.discovery().mountOn(router);
         diagnostics.mountOn(router);
         MonitorRoute.mountOn(router, created.discovery()::requireRoot);
         new ReloadRoutes(reloader, created.discovery().gate()).mountOn(router);
-        created.discovery().mountOn(router);
         gateway.mountOn(router);
         page.mountOn(router);
         return router;

@@ -215,6 +215,7 @@ final class Discovery {
         limits.capacity(registry.table(), capacity, role::holdsStore);
         limits.protection(registry.table());
         return List.of(
+                consul::mountLookup,
                 lists::mountOn,
                 historyRoutes::mountOn,
                 consul::mountOn,

@@ -35,6 +35,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -238,8 +239,9 @@ final class CatalogRoutes {
         queries.await(context, Topic.service(context, lookup, Labels.of(context.pathParam("name"))), found -> {
             ServiceView view = found.view();
             definitions.read(context, elements.equals(CATALOG) ? List.of() : List.of(view), read -> {
-                Stream<ServiceEntry> entries = nearFirst(context, view).map(entry -> entry.with(read));
-                queries.list(context, read.isEmpty() ? view : read, elements, () -> content.apply(entries));
+                Supplier<Stream<T>> entries =
+                        () -> content.apply(nearFirst(context, view).map(entry -> entry.with(read)));
+                queries.list(context, read.isEmpty() ? view : read, elements, entries);
             });
         });
     }

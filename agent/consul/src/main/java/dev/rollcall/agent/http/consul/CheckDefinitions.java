@@ -17,6 +17,7 @@ import io.vertx.ext.web.RoutingContext;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,7 +25,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Provides the field {@code Definition} of the checks of external services. Targets are only for owners, so records lack them. */
@@ -57,10 +57,14 @@ final class CheckDefinitions {
 
     /** Passes on the definitions by {@link #key}. It leaves out what the caller may not see, and what cannot be read. */
     void read(RoutingContext context, List<ServiceView> views, Consumer<Map<String, String>> respond) {
-        Set<String> services = views.stream()
-                .filter(view -> view.instances().stream().anyMatch(CheckDefinitions::isProbed))
-                .map(ServiceView::name)
-                .collect(Collectors.toSet());
+        Set<String> services = new HashSet<>();
+        for (ServiceView view : views) {
+            for (Instance instance : view.instances()) {
+                if (isProbed(instance)) {
+                    services.add(view.name());
+                }
+            }
+        }
         if (services.isEmpty() || table.isOutdated() || !reads.tryAcquire()) {
             respond.accept(Map.of());
             return;

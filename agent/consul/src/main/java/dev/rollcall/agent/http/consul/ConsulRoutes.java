@@ -114,7 +114,12 @@ public final class ConsulRoutes {
         return lists.open();
     }
 
-    /** Mounts all routes. */
+    /** Mounts the route of most requests. It should be among the first, because a router tries its routes in order. */
+    public void mountLookup(Router router) {
+        get(router, "/v1/health/service/:name", catalog.ofOne(catalog::health));
+    }
+
+    /** Mounts all other routes. */
     public void mountOn(Router router) {
         open(router, "/v1/status/leader", cluster::leader);
         open(router, "/v1/status/peers", cluster::peers);
@@ -128,7 +133,6 @@ public final class ConsulRoutes {
         get(router, "/v1/catalog/nodes", catalog.ofAll(nodes::nodes));
         get(router, "/v1/catalog/node/:name", catalog.ofAll(nodes::node));
         get(router, "/v1/catalog/node-services/:name", catalog.ofAll(nodes::nodeServices));
-        get(router, "/v1/health/service/:name", catalog.ofOne(catalog::health));
         get(router, "/v1/health/checks/:name", catalog.ofOne(catalog::checksOfService));
         get(router, "/v1/health/node/:name", catalog.ofAll(nodes::checksOfNode));
         get(router, "/v1/health/state/:state", catalog.ofAll(nodes::checksInState));

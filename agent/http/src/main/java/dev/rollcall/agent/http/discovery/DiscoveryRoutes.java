@@ -18,6 +18,7 @@ import dev.rollcall.agent.http.RequestFailures;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.agent.http.body.SharedLists;
 import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.agent.http.request.VoterClient;
 import dev.rollcall.agent.registration.Registrar;
@@ -47,6 +48,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -347,9 +349,16 @@ public final class DiscoveryRoutes {
                                 context,
                                 DiscoveryErrors.requireListed(found).view(),
                                 filter -> catalog.query(found.view(), filter))
-                        .onSuccess(
-                                view -> send(context, lookups, ResponseBodies.service(view, all), found.incomplete())))
+                        .onSuccess(view -> send(context, lookups, encode(found, view, all), found.incomplete())))
                 .onFailure(context::fail);
+    }
+
+    /** Each state of a service is encoded once. Filtered lists and unknown names would only displace the others. */
+    private static Iterator<Buffer> encode(Lookup.Found found, ServiceView view, boolean all) {
+        Supplier<Iterator<Buffer>> parts = () ->
+                ResponseBodies.service(view, all).incomplete(found.incomplete()).parts("", "");
+        boolean shared = view.equals(found.view()) && !view.instances().isEmpty() && !found.incomplete();
+        return shared ? SharedLists.OF_PROCESS.get(view.name() + " " + all, found.view(), parts) : parts.get();
     }
 
     private static boolean isStream(RoutingContext context) {

@@ -7,6 +7,7 @@ import dev.rollcall.agent.catalog.PagedList;
 import dev.rollcall.agent.catalog.filter.Filter;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.agent.http.body.SharedLists;
 import dev.rollcall.agent.http.consul.common.BlockingParameters;
 import dev.rollcall.agent.http.consul.common.BlockingQueries;
 import dev.rollcall.agent.http.consul.common.CommonParameters;
@@ -44,7 +45,6 @@ public final class TableQueries {
     private final String datacenter;
     private final ListResponses lists;
     private final BlockingQueries waiting;
-    private final SharedLists shared = new SharedLists();
     private final TableIndexes indexes = new TableIndexes();
 
     /**
@@ -116,7 +116,7 @@ public final class TableQueries {
                         .append(context.request().params().getAll(name));
             }
         }
-        send(context, shared.get(query.toString(), state, encode));
+        send(context, SharedLists.OF_PROCESS.get(query.toString(), state, encode));
     }
 
     public static boolean hasFilter(RoutingContext context) {
@@ -159,6 +159,10 @@ public final class TableQueries {
         BlockingParameters parameters = BlockingParameters.parse(context);
         CommonParameters.requireDatacenter(context, datacenter);
         long known = parameters.index();
+        if (!parameters.isBlocking() && !context.request().params().contains("consistent")) {
+            respond(context, topic, known, respond);
+            return;
+        }
         read(context, topic.read().get(), first -> {
             if (!parameters.isBlocking() || indexes.of(topic, first) > known) {
                 respond(context, topic, known, respond);

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.consul.query;
+package dev.rollcall.agent.http.body;
 
 import dev.rollcall.net.heap.HeapShares;
 import io.vertx.core.buffer.Buffer;
@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
  * Keeps encoded lists for further clients. A change of a service wakes all clients that wait for it, and encoding the same
  * list for each of a thousand would occupy the event loops for seconds. Thread-safe.
  */
-final class SharedLists {
+public final class SharedLists {
+    /** All APIs share one limit. */
+    public static final SharedLists OF_PROCESS = new SharedLists();
+
     /** Maximum size of all lists; the least recently used ones are dropped. */
     static final int MAX_BYTES = (int) HeapShares.ofThisProcess().sharedListBytes();
     /** Longer lists are encoded for each client. */
@@ -37,7 +40,7 @@ final class SharedLists {
      * @param state the immutable data that the list is created from; compared by identity
      * @param encode encodes the list
      */
-    synchronized Iterator<Buffer> get(String query, Object state, Supplier<Iterator<Buffer>> encode) {
+    public synchronized Iterator<Buffer> get(String query, Object state, Supplier<Iterator<Buffer>> encode) {
         Encoded known = lists.get(query);
         if (known != null && known.state().get() == state) {
             List<Buffer> parts = known.parts();

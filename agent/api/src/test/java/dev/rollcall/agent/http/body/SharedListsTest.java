@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.consul.query;
+package dev.rollcall.agent.http.body;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
