@@ -20,7 +20,6 @@ import io.netty.buffer.ByteBuf;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.ConnectOptions;
 import io.vertx.core.net.NetClientOptions;
-import io.vertx.core.net.NetSocket;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -37,12 +36,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,12 +68,16 @@ public final class AppCdsTraining {
      * @param args {@code voter}, {@code client}, {@code tls} (a voter with TLS) or {@code aot} (a voter with a load, for the
      *     profiles of an AOT cache), and a data directory, which the caller deletes
      */
-    public static void main(String[] args) throws IOException, InterruptedException {
+    public static void main(String[] args) throws Exception {
         if (args[0].equals(STORE)) {
             exitWithParent();
             Main.main(Arrays.copyOfRange(args, 1, args.length));
             return;
         }
+        Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> {
+            System.err.println("the training has failed: " + failure);
+            Runtime.getRuntime().halt(1); // the agent's shutdown hook would exit with 0
+        });
         List<Integer> ports = freePorts(4);
         Path directory = Files.createDirectories(Path.of(args[1]));
         int clientPort = ports.get(0);
@@ -85,14 +85,14 @@ public final class AppCdsTraining {
         int otherPort = ports.get(2);
         int dnsPort = ports.get(3);
         List<String> voterFlags = voterFlags(directory, url(clientPort), url(peerPort));
-        boolean trained = switch (args[0]) {
+        switch (args[0]) {
             case "client" -> client(voterFlags, directory, clientPort, otherPort, dnsPort);
             case "tls" -> tls(directory, clientPort, peerPort, otherPort, dnsPort);
-            case "aot" -> runUntilReady(voterFlags, clientPort, dnsPort) && canServeLoad(clientPort);
+            case "aot" -> {
+                runUntilReady(voterFlags, clientPort, dnsPort);
+                serveLoad(clientPort);
+            }
             default -> runUntilReady(voterFlags, clientPort, dnsPort);
-        };
-        if (!trained) {
-            Runtime.getRuntime().halt(1); // the agent's shutdown hook would exit with 0
         }
         System.exit(0);
     }
@@ -124,8 +124,7 @@ public final class AppCdsTraining {
                 "--initial-cluster=training=" + peerUrl);
     }
 
-    private static boolean tls(Path directory, int clientPort, int peerPort, int tlsPort, int dnsPort)
-            throws IOException, InterruptedException {
+    private static void tls(Path directory, int clientPort, int peerPort, int tlsPort, int dnsPort) throws Exception {
         CertificateAuthority.Validity validity = CertificateAuthority.Validity.of(Duration.ofDays(1));
         CertificateDirectory authority = CertificateDirectory.open(directory, "ca", validity);
         var keys = authority.issue("training", "member", CertificateAuthority.Use.PEER, List.of("127.0.0.1"), validity);
@@ -137,11 +136,13 @@ public final class AppCdsTraining {
             flags.add(prefix + "trusted-ca-file=" + authority.caFile());
         }
         var files = new TlsSettings.Files(null, keys, authority.caFile(), null);
-        return runUntilReady(flags, clientPort, dnsPort) && canEncrypt(files, tlsPort) && canEncrypt(files, peerPort);
+        runUntilReady(flags, clientPort, dnsPort);
+        encrypt(files, tlsPort);
+        encrypt(files, peerPort);
     }
 
-    private static boolean client(List<String> voterFlags, Path directory, int voterPort, int port, int dnsPort)
-            throws IOException, InterruptedException {
+    private static void client(List<String> voterFlags, Path directory, int voterPort, int port, int dnsPort)
+            throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC",
@@ -157,7 +158,7 @@ public final class AppCdsTraining {
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .start();
         try {
-            return runUntilReady(
+            runUntilReady(
                     List.of(
                             "--join=127.0.0.1:" + voterPort,
                             "--listen-client-urls=" + url(port),
@@ -169,8 +170,8 @@ public final class AppCdsTraining {
         }
     }
 
-    /** Runs an agent with these flags until it is ready, and uses it; returns false on a timeout. */
-    private static boolean runUntilReady(List<String> roleFlags, int port, int dnsPort) throws InterruptedException {
+    /** Runs an agent with these flags until it is ready, and uses it. */
+    private static void runUntilReady(List<String> roleFlags, int port, int dnsPort) throws Exception {
         List<String> flags = new ArrayList<>(roleFlags);
         flags.add("--dns-listen=127.0.0.1:" + dnsPort);
         PrintStream discard = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
@@ -179,12 +180,18 @@ public final class AppCdsTraining {
         agent.start();
         long deadline = System.nanoTime() + READY_TIMEOUT_NANOS;
         while (!succeeds(port, "GET /readyz", "")) {
-            if (System.nanoTime() - deadline > 0) {
-                return false;
-            }
+            require(System.nanoTime() - deadline < 0, "the start");
             Thread.sleep(POLL_INTERVAL_MS);
         }
-        return canWatch(port) && canDiscover(port) && canResolve(dnsPort);
+        watch(port);
+        require(canDiscover(port), "discovery");
+        resolve(dnsPort);
+    }
+
+    private static void require(boolean succeeded, String step) throws IOException {
+        if (!succeeded) {
+            throw new IOException(step + " has not succeeded");
+        }
     }
 
     private static boolean canDiscover(int port) {
@@ -204,34 +211,29 @@ public final class AppCdsTraining {
                 && succeeds(port, "GET /v1/services/s", "");
     }
 
-    /** Whether a DNS query for the addresses of the service gets a response. */
-    private static boolean canResolve(int port) {
+    /** Sends a DNS query for the addresses of the service. */
+    private static void resolve(int port) throws IOException {
         byte[] query = "\0\1\0\0\0\1\0\0\0\0\0\0\1s\7service\10rollcall\0\0\1\0\1".getBytes(StandardCharsets.US_ASCII);
         try (DatagramSocket socket = new DatagramSocket()) {
             socket.setSoTimeout(READ_TIMEOUT_MS);
             DatagramPacket packet = new DatagramPacket(query, query.length, InetAddress.getLoopbackAddress(), port);
             socket.send(packet);
             socket.receive(packet);
-            return true;
-        } catch (IOException e) {
-            return false;
         }
     }
 
-    /** Whether a gRPC client can watch a key and put it, which loads the classes for the first client. */
-    private static boolean canWatch(int port) throws InterruptedException {
+    /** Watches a key and puts it, which loads the classes for the first gRPC client. */
+    private static void watch(int port) throws Exception {
         try (GrpcClient client = new GrpcClient(1)) {
             GrpcChannel channel =
                     client.connect(new Endpoint("127.0.0.1", port)).get(READ_TIMEOUT_MS, TimeUnit.MILLISECONDS);
             WatchAndPut calls = new WatchAndPut(channel);
             channel.eventLoop().execute(calls);
-            return calls.responses.await(2L * READ_TIMEOUT_MS, TimeUnit.MILLISECONDS);
-        } catch (ExecutionException | TimeoutException e) {
-            return false;
+            require(calls.responses.await(2L * READ_TIMEOUT_MS, TimeUnit.MILLISECONDS), "the watch");
         }
     }
 
-    private static boolean canServeLoad(int port) throws InterruptedException {
+    private static void serveLoad(int port) throws Exception {
         CountDownLatch finished = new CountDownLatch(LOAD_CLIENTS);
         try (GrpcClient client = new GrpcClient(1)) {
             for (int i = 0; i < LOAD_CLIENTS; i++) {
@@ -241,9 +243,6 @@ public final class AppCdsTraining {
             }
             // On a slow disk, a part of the load has to suffice.
             var unused = finished.await(LOAD_TIMEOUT_S, TimeUnit.SECONDS);
-            return true;
-        } catch (ExecutionException | TimeoutException e) {
-            return false;
         }
     }
 
@@ -328,25 +327,18 @@ public final class AppCdsTraining {
         public void onClose(@Nullable String error) {}
     }
 
-    /** Whether a TLS handshake with a port succeeds. Members connect to each other in the same way. */
-    private static boolean canEncrypt(TlsSettings.Files files, int port) throws IOException, InterruptedException {
+    /** Makes a TLS handshake with a port. Members connect to each other in the same way. */
+    private static void encrypt(TlsSettings.Files files, int port) throws Exception {
         TlsCredentials credentials = TlsCredentials.of(
                 "training", new TlsSettings(files, TlsSettings.Verification.OF_SERVERS, TlsSettings.Protocols.DEFAULT));
-        CompletableFuture<NetSocket> connected = Vertx.vertx()
+        Vertx.vertx()
                 .createNetClient(new NetClientOptions().setSslEngineOptions(new FullHandshakes()))
                 .connect(new ConnectOptions()
                         .setHost("127.0.0.1")
                         .setPort(port)
                         .setSsl(true)
                         .setSslOptions(credentials.clientOptions()))
-                .toCompletionStage()
-                .toCompletableFuture();
-        try {
-            connected.get(READY_TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
-            return true;
-        } catch (ExecutionException | TimeoutException e) {
-            return false;
-        }
+                .await(READY_TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
     }
 
     /** Whether an HTTP request succeeds. Uses a socket to keep an HTTP client's classes out of the archive. */

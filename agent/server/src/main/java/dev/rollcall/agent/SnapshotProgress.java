@@ -1,9 +1,9 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.base.Interruption;
 import dev.rollcall.storage.etcd.Progress;
 import java.io.Flushable;
 import java.io.IOException;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -12,17 +12,15 @@ import java.util.concurrent.TimeUnit;
  */
 final class SnapshotProgress implements Progress, AutoCloseable {
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final long CLEANUP_SECONDS = 60;
 
     private final Appendable err;
-    private final CountDownLatch closed = new CountDownLatch(1);
-    private final Thread hook = new Thread(this::abort, "snapshot-abort");
+    private final Interruption interruption;
     private volatile boolean aborted;
     private long printedAt = System.nanoTime();
 
     SnapshotProgress(Appendable err) {
         this.err = err;
-        Runtime.getRuntime().addShutdownHook(hook);
+        this.interruption = new Interruption(() -> aborted = true);
     }
 
     @Override
@@ -38,18 +36,6 @@ final class SnapshotProgress implements Progress, AutoCloseable {
         }
     }
 
-    private void abort() {
-        aborted = true;
-        try {
-            if (!closed.await(CLEANUP_SECONDS, TimeUnit.SECONDS)) {
-                err.append("rollcall: interrupted before the temporary files were deleted\n");
-                flush();
-            }
-        } catch (InterruptedException | IOException e) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
     private void flush() throws IOException {
         if (err instanceof Flushable stream) {
             stream.flush();
@@ -58,15 +44,8 @@ final class SnapshotProgress implements Progress, AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        try {
+        try (interruption) {
             flush();
-        } finally {
-            closed.countDown();
-        }
-        try {
-            Runtime.getRuntime().removeShutdownHook(hook);
-        } catch (IllegalStateException exiting) {
-            // The hook is running, and ends now.
         }
     }
 }

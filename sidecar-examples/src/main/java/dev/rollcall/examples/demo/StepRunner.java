@@ -21,8 +21,6 @@ final class StepRunner {
     /** Thrown if the demo does not reach an expected state. */
     static final class DemoFailedException extends RuntimeException {
 
-        private static final long serialVersionUID = 1L;
-
         DemoFailedException(String message) {
             super(message);
         }

@@ -24,8 +24,6 @@ import java.util.List;
 final class ResponseReservation {
     /** Aborts a range that is being built. */
     private static final class BudgetExhausted extends RuntimeException {
-        private static final long serialVersionUID = 1;
-
         BudgetExhausted() {
             super("response budget exhausted", null, false, false);
         }

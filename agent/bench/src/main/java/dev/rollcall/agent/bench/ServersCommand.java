@@ -1,7 +1,7 @@
 package dev.rollcall.agent.bench;
 
+import dev.rollcall.agent.base.Interruption;
 import dev.rollcall.agent.bench.compare.Directories;
-import dev.rollcall.agent.bench.compare.Interruption;
 import dev.rollcall.agent.cli.CommandException;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -54,7 +54,7 @@ abstract class ServersCommand implements Callable<Integer> {
         validate();
         Path rollcall = launcher == null ? findLauncher() : launcher;
         Path directory = Directories.create(parent, "rollcall-bench-");
-        Interruption interruption = new Interruption();
+        Interruption interruption = new Interruption(Thread.currentThread()::interrupt);
         try {
             return run(rollcall, directory);
         } catch (IOException e) {

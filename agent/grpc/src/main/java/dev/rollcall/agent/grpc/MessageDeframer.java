@@ -33,7 +33,6 @@ final class MessageDeframer {
 
     /** A message that is refused. */
     static final class RefusedMessage extends Exception {
-        private static final long serialVersionUID = 1;
         private final transient GrpcStatus status;
 
         RefusedMessage(int code, String message) {

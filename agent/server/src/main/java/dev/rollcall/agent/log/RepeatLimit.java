@@ -47,8 +47,6 @@ final class RepeatLimit {
 
     /** Budgets by key; evicts the least recently used one. */
     private static final class Budgets extends LinkedHashMap<String, Budget> {
-        private static final long serialVersionUID = 1;
-
         Budgets() {
             super(16, 0.75f, true);
         }

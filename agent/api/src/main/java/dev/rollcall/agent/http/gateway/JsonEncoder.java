@@ -266,8 +266,6 @@ final class JsonEncoder implements Iterator<Buffer> {
     /** Go escapes these characters only in streams, because it encodes the elements of a map a second time. */
     private static final class StreamEscapes extends CharacterEscapes {
         static final StreamEscapes INSTANCE = new StreamEscapes();
-        private static final long serialVersionUID = 1;
-
         private final int[] ascii = standardAsciiEscapesForJSON();
 
         StreamEscapes() {

@@ -2,8 +2,6 @@ package dev.rollcall.agent.catalog.filter;
 
 /** Thrown if a filter cannot be parsed. The message contains the position and what was expected there. */
 public final class FilterException extends RuntimeException {
-    private static final long serialVersionUID = 1;
-
     private final int position;
     private final String problem;
 

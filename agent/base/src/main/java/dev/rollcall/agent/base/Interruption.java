@@ -1,25 +1,23 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.base;
 
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Turns a signal that ends this process into an interruption of the current thread, which then has 30 s to print its results and to
- * delete its data.
- */
+/** Tells a command of a signal that ends this process, and gives it a minute to print its results and to delete its files. */
 public final class Interruption implements AutoCloseable {
-    private static final int TIMEOUT_S = 30;
+    private static final int TIMEOUT_S = 60;
 
     private final CountDownLatch finished = new CountDownLatch(1);
     private final Thread hook;
 
-    public Interruption() {
-        Thread thread = Thread.currentThread();
+    public Interruption(Runnable signalled) {
         hook = new Thread(
                 () -> {
-                    thread.interrupt();
+                    signalled.run();
                     try {
-                        var unused = finished.await(TIMEOUT_S, TimeUnit.SECONDS);
+                        if (!finished.await(TIMEOUT_S, TimeUnit.SECONDS)) {
+                            System.err.println("rollcall: interrupted before the temporary files were deleted");
+                        }
                     } catch (InterruptedException e) {
                         Thread.currentThread().interrupt();
                     }
