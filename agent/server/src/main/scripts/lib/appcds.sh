@@ -22,6 +22,21 @@ archive_of() {
     if [ -e "$image" ]; then echo "$image"; else echo "$home/rollcall-$1-$(echo "$image" | cksum | cut -d ' ' -f 1).jsa"; fi
 }
 
+is_current() {
+    [ -e "$1" ] && [ -z "$(find "$home/rollcall.jar" "$home/lib/" -newer "$1")" ]
+}
+
+# Prints the archive of an agent that has most of the classes of a command, if there is one.
+existing_archive() {
+    for kind in tls client voter; do
+        archive=$(archive_of "$kind")
+        if [ -s "$archive" ] && is_current "$archive"; then
+            echo "$archive"
+            return
+        fi
+    done
+}
+
 create_all_archives() {
     for kind in voter client tls $(! has_aot_cache || echo aot); do
         create_archive "$kind" || true

@@ -164,7 +164,7 @@ public final class Main {
         }
         // Errors of a connection are part of the command's own message.
         Logging.configure(List.of("stderr"), LogFormat.TEXT, LogLevel.ERROR);
-        return runner.run(args, ownCommands(), out, err);
+        return runner.run(args, this::ownCommands, out, err);
     }
 
     private int snapshotFiles(List<String> args, Appendable output) {

@@ -2,6 +2,7 @@ package dev.rollcall.agent.base;
 
 import java.io.PrintStream;
 import java.util.List;
+import java.util.function.Supplier;
 
 /** Runs the commands of the program. Found by {@link java.util.ServiceLoader}, so that an agent loads none of them. */
 public interface CommandRunner {
@@ -10,5 +11,5 @@ public interface CommandRunner {
      *
      * @param others the commands that the caller runs itself, for help, completion and man pages
      */
-    int run(List<String> args, List<CommandHelp> others, PrintStream out, PrintStream err);
+    int run(List<String> args, Supplier<List<CommandHelp>> others, PrintStream out, PrintStream err);
 }

@@ -18,6 +18,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.ServiceLoader;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -35,8 +36,10 @@ import picocli.CommandLine.Model.OptionSpec;
             "Service discovery with the etcd v3 API.",
             "Runs an agent, or queries and controls one. The exit code is 2 for invalid arguments and 1 for other errors."
         },
-        customSynopsis = "rollcall COMMAND [OPTIONS]",
-        subcommands = {
+        customSynopsis = "rollcall COMMAND [OPTIONS]")
+public final class Commands implements CommandRunner {
+    static final String DEFAULT_ENDPOINT = "http://127.0.0.1:2379";
+    private static final List<Class<?>> ALL = List.of(
             ServicesCommand.class,
             InstancesCommand.class,
             HistoryCommand.class,
@@ -66,10 +69,8 @@ import picocli.CommandLine.Model.OptionSpec;
             TokenCommand.class,
             KvCommand.class,
             CompletionCommand.class,
-            ManCommand.class
-        })
-public final class Commands implements CommandRunner {
-    static final String DEFAULT_ENDPOINT = "http://127.0.0.1:2379";
+            ManCommand.class);
+
     /** Exit code for an error of the command line. */
     private static final int USAGE = 2;
 
@@ -111,33 +112,27 @@ public final class Commands implements CommandRunner {
     }
 
     @Override
-    public int run(List<String> args, List<CommandHelp> others, PrintStream out, PrintStream err) {
+    public int run(List<String> args, Supplier<List<CommandHelp>> others, PrintStream out, PrintStream err) {
         PrintWriter lines = new BinaryPrintWriter(out, false, BinaryPrintWriter.isTerminal(1));
         return run(args, others, System.getenv(), lines, err);
     }
 
     /** Runs a command and returns the exit code. */
     public static int run(List<String> args, Map<String, String> environment, PrintStream out, PrintStream err) {
-        return run(args, List.of(), environment, new BinaryPrintWriter(out, false, false), err);
+        return run(args, List::of, environment, new BinaryPrintWriter(out, false, false), err);
     }
 
     private static int run(
             List<String> args,
-            List<CommandHelp> others,
+            Supplier<List<CommandHelp>> others,
             Map<String, String> environment,
             PrintWriter lines,
             PrintStream err) {
         PrintWriter errors = new BinaryPrintWriter(err, true, false);
         Map<String, String> variables = TextFile.variables(environment);
         CommandLine commands = new CommandLine(new Commands(variables));
-        ServiceLoader.load(ExternalCommand.class).forEach(commands::addSubcommand);
-        addHelpOption(commands);
         String first = args.get(0);
-        // Other commands start faster without the flags of an agent in the model.
-        boolean complete = !commands.getSubcommands().containsKey(first) || DESCRIBING.contains(first);
-        if (complete) {
-            CommandTree.addOthers(commands, others);
-        }
+        addCommands(commands, first, others);
         if (first.equals("help")) {
             lines.print(
                     args.contains("--all")
@@ -168,8 +163,8 @@ public final class Commands implements CommandRunner {
                         errors.println("rollcall: @FILE is deprecated: give its arguments directly");
                         return commands.setExpandAtFiles(true).execute(given);
                     }
-                    if (!complete) {
-                        CommandTree.addOthers(commands, others);
+                    if (first.equals("snapshot")) {
+                        CommandTree.addOthers(commands, others.get());
                     }
                     errors.println("rollcall: " + PlainText.escape(explain(wrong)));
                     return USAGE;
@@ -180,6 +175,23 @@ public final class Commands implements CommandRunner {
                 })
                 .execute(args.toArray(String[]::new));
         return written(exit, lines, errors);
+    }
+
+    /** Adds only the named command if that is enough, because the model of all takes longer than most commands run. */
+    private static void addCommands(CommandLine root, String name, Supplier<List<CommandHelp>> others) {
+        ALL.stream()
+                .filter(type -> !DESCRIBING.contains(name)
+                        && type.getAnnotation(Command.class).name().equals(name))
+                .findFirst()
+                .ifPresent(root::addSubcommand);
+        if (root.getSubcommands().isEmpty()) {
+            ALL.forEach(root::addSubcommand);
+            ServiceLoader.load(ExternalCommand.class).forEach(root::addSubcommand);
+        }
+        addHelpOption(root);
+        if (!root.getSubcommands().containsKey(name) || DESCRIBING.contains(name)) {
+            CommandTree.addOthers(root, others.get());
+        }
     }
 
     /** No name of a service begins with {@code @}, so such an argument can only be a file. */
@@ -230,7 +242,7 @@ public final class Commands implements CommandRunner {
             return "Missing subcommand: " + String.join(", ", subcommands) + advice(wrong.getCommandLine(), "");
         }
         List<String> unmatched = wrong.getCommandLine().getUnmatchedArguments();
-        return firstLine(wrong.getMessage())
+        return String.valueOf(wrong.getMessage()).lines().findFirst().orElse("")
                 + advice(wrong.getCommandLine(), unmatched.isEmpty() ? "" : unmatched.get(0));
     }
 
@@ -270,9 +282,5 @@ public final class Commands implements CommandRunner {
             }
         }
         return null;
-    }
-
-    private static String firstLine(@Nullable String message) {
-        return message == null ? "" : message.lines().findFirst().orElse("");
     }
 }

@@ -14,7 +14,7 @@ public final class Footprint {
     private static final int STRING_BYTES = 44;
     /** An instance with its details and its place in a table. */
     private static final int INSTANCE_BYTES = 400;
-    /** The same for an instance that shares its texts, measured: 200 bytes, and its place in the indexes of queries. */
+    /** The same for an instance that shares its texts: 170 bytes as measured, 32 for its attributes, and its place in the indexes of queries. */
     private static final int SHARING_INSTANCE_BYTES = 280;
     /** The names of the fields of an instance in JSON. */
     private static final int JSON_BYTES = 200;

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -73,6 +74,26 @@ class LauncherScriptTest {
         String output = launch("--wrong", Map.of());
         assertFalse(output.contains("preparing"), output);
         assertTrue(output.contains("-XX:MaxHeapSize"), "the agent is started, and reports the error");
+    }
+
+    @Test
+    void shortCommandsUseC1AndACurrentArchive() throws Exception {
+        Path jar = Files.createFile(home.resolve("rollcall.jar"));
+        assertFalse(launch("services", Map.of()).contains("SharedArchiveFile"));
+        String find = "home=$0 java=$0/bin/java; . $home/lib/appcds.sh; archive_of voter";
+        Path archive = Path.of(
+                run(Map.of(), "sh", "-c", find, home.toRealPath().toString()).strip());
+        Files.writeString(archive, "classes");
+        String options = launch("services", Map.of());
+        assertTrue(options.contains("SharedArchiveFile=" + archive), options);
+        assertTrue(options.contains("TieredStopAtLevel=1"), options);
+        assertFalse(launch("bench", Map.of()).contains("TieredStopAtLevel"));
+        assertFalse(
+                launch("services", Map.of("ROLLCALL_JAVA_OPTS", "-Xshare:off")).contains("-XX:"));
+
+        Files.setLastModifiedTime(
+                archive, FileTime.fromMillis(Files.getLastModifiedTime(jar).toMillis() - 10_000));
+        assertFalse(launch("services", Map.of()).contains("SharedArchiveFile"));
     }
 
     @Test
