@@ -124,10 +124,8 @@ class MembershipIT {
         long learner = cluster.add(n4, true, n1).getMember().getID();
         n4.start("existing", List.of(n1, three.get(1), three.get(2), n4));
         n4.awaitLog("ready to serve client requests");
-        // A learner that is ready has caught up, so this needs no retries.
-        MemberPromoteRequest promotion =
-                MemberPromoteRequest.newBuilder().setID(learner).build();
-        cluster.call(n1, EtcdMethod.MEMBER_PROMOTE, promotion, MemberPromoteResponse.parser());
+        // A learner can be ready before the leader has its acknowledgement. Such a refusal has another reason.
+        cluster.promote(learner, n1);
         String reason = "{Reason=\"" + EtcdError.NOT_LEARNER.text() + "\"}";
         Await.until("one promotion succeeded", () -> sumOfMetric(three, "etcd_server_learner_promote_successes") == 1);
         Await.until(
