@@ -236,7 +236,8 @@ final class Driver {
         }
         try (FileSystem jar = FileSystems.newFileSystem(entry)) {
             Path manifest = jar.getPath("META-INF/MANIFEST.MF");
-            try (InputStream in = Files.exists(manifest) ? Files.newInputStream(manifest) : InputStream.nullInputStream()) {
+            try (InputStream in =
+                    Files.exists(manifest) ? Files.newInputStream(manifest) : InputStream.nullInputStream()) {
                 for (String other : split(new Manifest(in).getMainAttributes().getValue("Class-Path"))) {
                     addEntry(entry.resolveSibling(other));
                 }
@@ -251,7 +252,9 @@ final class Driver {
             try (InputStream in = Files.newInputStream(file)) {
                 properties.load(in);
             }
-            require(!properties.containsKey("ForceOnModulePath"), entry + " needs a module path, which is not supported");
+            require(
+                    !properties.containsKey("ForceOnModulePath"),
+                    entry + " needs a module path, which is not supported");
             String here = root.relativize(file.getParent()).toString();
             properties.replaceAll((key, value) -> value.toString().replace("${.}", here));
             imageName = properties.getProperty("ImageName", imageName);
@@ -281,7 +284,10 @@ final class Driver {
         hosted("Class=" + mainClass, DRIVER);
         hosted("Path=" + image.getParent(), DRIVER);
         hosted("Name=" + image.getFileName(), DRIVER);
-        hosted("ImageBuildID=" + UUID.nameUUIDFromBytes(builderOptions.toString().getBytes(UTF_8)), DRIVER);
+        hosted(
+                "ImageBuildID="
+                        + UUID.nameUUIDFromBytes(builderOptions.toString().getBytes(UTF_8)),
+                DRIVER);
 
         ProcessBuilder builder = new ProcessBuilder(command()).inheritIO();
         // Classes that are initialized at build time could copy the environment into the executable.
@@ -306,7 +312,8 @@ final class Driver {
         command.addAll(jvmOptions);
         command.add("--module=" + BUILDER + "/com.oracle.svm.hosted.NativeImageGeneratorRunner");
         // The builder ends when this file is gone, so also when this process is killed.
-        Collections.addAll(command, "-keepalive", "/proc/" + ProcessHandle.current().pid() + "/comm");
+        Collections.addAll(
+                command, "-keepalive", "/proc/" + ProcessHandle.current().pid() + "/comm");
         Collections.addAll(command, "-imagecp", join(classPath));
         command.addAll(builderOptions);
         return command;
@@ -314,7 +321,9 @@ final class Driver {
 
     private static List<Path> jars(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
-            return files.filter(file -> file.toString().endsWith(".jar")).sorted().toList();
+            return files.filter(file -> file.toString().endsWith(".jar"))
+                    .sorted()
+                    .toList();
         }
     }
 
@@ -337,7 +346,9 @@ final class Driver {
     }
 
     private static List<String> split(String value) {
-        return value == null || value.isBlank() ? List.of() : List.of(value.strip().split("\\s+"));
+        return value == null || value.isBlank()
+                ? List.of()
+                : List.of(value.strip().split("\\s+"));
     }
 
     private static String next(Queue<String> rest, String option) {
