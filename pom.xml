@@ -52,6 +52,7 @@
     <freemarker.version>2.3.35</freemarker.version>
     <bouncycastle.version>1.86</bouncycastle.version>
     <jjwt.version>0.13.0</jjwt.version>
+    <graalvm.version>25.0.2</graalvm.version>
     <jmh.version>1.37</jmh.version>
     <japicmp.version>0.26.5</japicmp.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -715,6 +716,13 @@
       <id>dist</id>
       <modules>
         <module>deploy</module>
+      </modules>
+    </profile>
+    <profile>
+      <!-- The native executable, in deploy/target/native. With "dist", also its archive and its image. -->
+      <id>native</id>
+      <modules>
+        <module>deploy/native</module>
       </modules>
     </profile>
     <profile>
