@@ -40,6 +40,7 @@ import dev.rollcall.agent.runtime.ShutdownSteps.Step;
 import dev.rollcall.agent.runtime.SystemdNotifier;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.net.heap.HeapShares;
+import dev.rollcall.net.platform.Platform;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.sqlite.AddressFile;
 import dev.rollcall.storage.sqlite.DataDirectory;
@@ -79,8 +80,7 @@ public final class Agent {
      * Number of event loops. One processor is left for the other threads: with a loop on each processor, a put needs
      * more thread switches.
      */
-    private final int loops =
-            Math.max(1, Math.min(MAX_EVENT_LOOPS, Runtime.getRuntime().availableProcessors() - 1));
+    private final int loops = Math.max(1, Math.min(MAX_EVENT_LOOPS, Platform.CURRENT.processors() - 1));
 
     private final Vertx vertx;
     private final Metrics metrics = new Metrics();

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.http;
 
 import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.net.platform.Platform;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
@@ -105,8 +106,16 @@ public final class DiagnosticsRoutes {
                 .collect(Collectors.joining("\n", "", "\n"));
     }
 
-    /** Returns the stacks of all threads with their processor time, as {@code jcmd PID Thread.print} does. */
-    private static String threads() throws JMException {
+    /** Returns the stacks of all threads, as {@code jcmd PID Thread.print} does. A JVM adds their processor time. */
+    public static String threads() throws JMException {
+        if (!Platform.CURRENT.isJvm()) {
+            StringBuilder dump = new StringBuilder("Full thread dump\n");
+            Thread.getAllStackTraces().forEach((thread, stack) -> {
+                dump.append("\n\"" + thread.getName() + "\"\n   java.lang.Thread.State: " + thread.getState() + "\n");
+                Stream.of(stack).forEach(frame -> dump.append("\tat " + frame + "\n"));
+            });
+            return dump.toString();
+        }
         return String.valueOf(ManagementFactory.getPlatformMBeanServer()
                 .invoke(
                         new ObjectName("com.sun.management:type=DiagnosticCommand"),

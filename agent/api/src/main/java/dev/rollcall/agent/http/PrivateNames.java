@@ -1,12 +1,9 @@
 package dev.rollcall.agent.http;
 
+import dev.rollcall.net.platform.Platform;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.zip.ZipEntry;
-import java.util.zip.ZipFile;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,11 +32,9 @@ final class PrivateNames {
     private static final class TopLevelDomains {
         static final Set<String> ALL = read();
 
-        /** Reads the public suffix list of the JDK, an archive with an entry for each top-level domain. */
         private static Set<String> read() {
-            Path list = Path.of(System.getProperty("java.home"), "lib", "security", "public_suffix_list.dat");
-            try (ZipFile archive = new ZipFile(list.toFile())) {
-                return archive.stream().map(ZipEntry::getName).collect(Collectors.toUnmodifiableSet());
+            try {
+                return Platform.CURRENT.topLevelDomains();
             } catch (IOException e) {
                 log.debug("cannot read the JDK's list of top-level domains: {}", e.getMessage());
                 return Set.of();

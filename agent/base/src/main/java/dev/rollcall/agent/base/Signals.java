@@ -1,9 +1,7 @@
 package dev.rollcall.agent.base;
 
-import java.lang.invoke.MethodHandle;
-import java.lang.invoke.MethodHandleProxies;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.MethodType;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 
 /**
  * Handles signals of this process. The JDK exports {@code sun.misc.Signal} for this purpose (JEP 260). It is called by
@@ -23,15 +21,19 @@ public final class Signals {
         try {
             Class<?> signal = Class.forName("sun.misc.Signal");
             Class<?> handlerType = Class.forName("sun.misc.SignalHandler");
-            MethodHandle run = MethodHandles.publicLookup()
-                    .findVirtual(Runnable.class, "run", MethodType.methodType(void.class))
-                    .bindTo(handler);
+            InvocationHandler calls = (proxy, method, arguments) -> {
+                if (method.getDeclaringClass() == Object.class) {
+                    return method.invoke(handler, arguments);
+                }
+                handler.run();
+                return null;
+            };
             signal.getMethod("handle", signal, handlerType)
                     .invoke(
                             null,
                             signal.getConstructor(String.class).newInstance(name),
-                            MethodHandleProxies.asInterfaceInstance(
-                                    handlerType, MethodHandles.dropArguments(run, 0, signal)));
+                            Proxy.newProxyInstance(
+                                    Signals.class.getClassLoader(), new Class<?>[] {handlerType}, calls));
             return true;
         } catch (ReflectiveOperationException unavailable) {
             return false;

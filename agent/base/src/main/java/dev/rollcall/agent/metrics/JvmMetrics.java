@@ -1,11 +1,16 @@
 package dev.rollcall.agent.metrics;
 
+import dev.rollcall.net.platform.Platform;
+import io.micrometer.core.instrument.FunctionTimer;
 import io.micrometer.core.instrument.binder.jvm.ClassLoaderMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.lang.management.GarbageCollectorMXBean;
+import java.lang.management.ManagementFactory;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** JVM metrics ({@code jvm_*}): memory, garbage collection, threads and classes. */
@@ -21,11 +26,30 @@ final class JvmMetrics {
             new JvmMemoryMetrics().bindTo(current);
             new JvmThreadMetrics().bindTo(current);
             new ClassLoaderMetrics().bindTo(current);
-            // Listens to garbage collections until it becomes unreachable.
-            gcMetrics = new JvmGcMetrics();
-            gcMetrics.bindTo(current);
+            if (Platform.CURRENT.isJvm()) {
+                // Listens to garbage collections until it becomes unreachable.
+                gcMetrics = new JvmGcMetrics();
+                gcMetrics.bindTo(current);
+            } else {
+                bindCollectors(current);
+            }
             registry = current;
         }
         return current.scrape();
+    }
+
+    /** Without notifications, only the number and the total time of the pauses are known. */
+    private static void bindCollectors(PrometheusMeterRegistry registry) {
+        for (GarbageCollectorMXBean collector : ManagementFactory.getGarbageCollectorMXBeans()) {
+            FunctionTimer.builder(
+                            "jvm.gc.pause",
+                            collector,
+                            GarbageCollectorMXBean::getCollectionCount,
+                            GarbageCollectorMXBean::getCollectionTime,
+                            TimeUnit.MILLISECONDS)
+                    .description("Time spent in GC pause")
+                    .tag("gc", collector.getName())
+                    .register(registry);
+        }
     }
 }

@@ -2,6 +2,7 @@ package dev.rollcall.agent.catalog;
 
 import com.sun.management.OperatingSystemMXBean;
 import dev.rollcall.net.heap.HeapShares;
+import dev.rollcall.net.platform.Platform;
 import java.lang.management.ManagementFactory;
 import org.jspecify.annotations.Nullable;
 
@@ -15,8 +16,11 @@ final class MemoryCheck {
 
     private MemoryCheck() {}
 
-    /** Returns why there is not enough memory; null if there is. */
+    /** Returns why there can be no index; null if there can. */
     static @Nullable String obstacle() {
+        if (!Platform.CURRENT.isJvm()) {
+            return "the native executable has no index, so a filter tests each instance";
+        }
         if (ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system) {
             return obstacle(
                     system.getTotalMemorySize(), HeapShares.ofThisProcess().heapBytes());

@@ -2,6 +2,7 @@ package dev.rollcall.agent.runtime;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.VMOption;
+import dev.rollcall.net.platform.Platform;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import org.jspecify.annotations.Nullable;
@@ -35,8 +36,11 @@ final class HeapSize {
         this.old = old;
     }
 
-    /** Returns null if the user has chosen another collector or the share of free space. */
+    /** Returns null without a JVM, or if the user has chosen another collector or the share of free space. */
     static @Nullable HeapSize ofThisProcess() {
+        if (!Platform.CURRENT.isJvm()) {
+            return null;
+        }
         HotSpotDiagnosticMXBean vm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
         if (vm == null
                 || vm.getVMOption(FREE_MIN).getOrigin() != VMOption.Origin.DEFAULT

@@ -2,7 +2,7 @@ package dev.rollcall.net.heap;
 
 /** Measures the free heap of this process. */
 public final class FreeHeap {
-    private static final long HEAP_BYTES = HeapShares.ofThisProcess().heapBytes();
+    private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
     /** With less than this, an agent does little else than collect garbage. */
     private static final long MIN_FREE_BYTES = Math.max(4 << 20, HEAP_BYTES / 32);
 

@@ -1,5 +1,7 @@
 package dev.rollcall.net.heap;
 
+import dev.rollcall.net.platform.Platform;
+
 /**
  * Maximum heap use of each part of the agent. Large heaps use fixed sizes; small heaps are divided proportionally.
  *
@@ -30,7 +32,7 @@ public record HeapShares(long heapBytes, long acceptedRequestBytes) {
 
     /** The shares of this process's heap. */
     public static HeapShares ofThisProcess() {
-        return of(Runtime.getRuntime().maxMemory());
+        return of(Platform.CURRENT.heapBytes());
     }
 
     /** The shares of a heap of this size. */

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.cli.run;
 
+import dev.rollcall.net.platform.Platform;
 import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -43,7 +44,11 @@ final class ChildProcess implements AutoCloseable {
         this.pid = pid;
         this.listedPid = listedPid;
         this.exit = exit;
-        this.watchdog = new ProcessBuilder(inSession(List.of("/bin/sh", "-c", WATCHDOG, "rollcall-watchdog", "" + pid)))
+        List<String> command = new ArrayList<>(Platform.CURRENT
+                .command(Platform.Tool.WATCHDOG)
+                .orElseGet(() -> inSession(List.of("/bin/sh", "-c", WATCHDOG, "rollcall-watchdog"))));
+        command.add(String.valueOf(pid));
+        this.watchdog = new ProcessBuilder(command)
                 .redirectOutput(Redirect.DISCARD)
                 .redirectError(Redirect.DISCARD)
                 .start()
@@ -62,7 +67,8 @@ final class ChildProcess implements AutoCloseable {
     }
 
     private static List<String> inSession(List<String> command) {
-        List<String> line = new ArrayList<>(HAS_SETSID ? List.of("setsid") : List.of());
+        List<String> line = new ArrayList<>(
+                Platform.CURRENT.command(Platform.Tool.SESSION).orElse(HAS_SETSID ? List.of("setsid") : List.of()));
         line.addAll(command);
         return line;
     }

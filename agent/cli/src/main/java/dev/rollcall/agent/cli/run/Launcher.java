@@ -1,5 +1,6 @@
 package dev.rollcall.agent.cli.run;
 
+import dev.rollcall.net.platform.Platform;
 import dev.rollcall.net.text.CallerEnvironment;
 import java.nio.file.Path;
 import java.util.List;
@@ -24,6 +25,10 @@ public final class Launcher {
 
     /** Returns the command that starts Rollcall in the same way as this process. */
     static List<String> rollcall() {
+        return Platform.CURRENT.command(Platform.Tool.ROLLCALL).orElseGet(Launcher::onJvm);
+    }
+
+    private static List<String> onJvm() {
         String script = System.getProperty("rollcall.launcher");
         return script != null
                 ? List.of(script)

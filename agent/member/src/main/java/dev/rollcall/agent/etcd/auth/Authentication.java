@@ -8,6 +8,7 @@ import dev.rollcall.agent.etcd.common.ReadWorkers;
 import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.agent.store.TokenFormats;
+import dev.rollcall.net.platform.Platform;
 import dev.rollcall.storage.api.AccessToken;
 import dev.rollcall.storage.auth.AuthTable;
 import dev.rollcall.storage.auth.Principal;
@@ -36,7 +37,7 @@ public final class Authentication {
         this.vertx = vertx;
         this.parts = parts;
         AuthTable table = parts.store().auth();
-        int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+        int threads = Math.max(1, Platform.CURRENT.processors() / 2);
         this.workers = new ReadWorkers(vertx, "passwords", threads, PASSWORD_CHECKS_MAX, limits.requestTimeoutMs(), 0);
         this.passwords = new Passwords(workers, options.bcryptCost());
         this.simpleTokens = new SimpleTokens(options.tokenTtl(), System::nanoTime, parts, limits, changed);
