@@ -18,6 +18,7 @@ import dev.rollcall.agent.grpc.ReadinessGate;
 import dev.rollcall.agent.grpc.ServerTransport;
 import dev.rollcall.agent.http.BackendHealth;
 import dev.rollcall.agent.http.DiagnosticsRoutes;
+import dev.rollcall.agent.http.LookupShortcut;
 import dev.rollcall.agent.http.OperatorRoutes;
 import dev.rollcall.agent.http.StartupHandler;
 import dev.rollcall.agent.http.gateway.GatewayRoutes;
@@ -319,7 +320,8 @@ public final class Agent {
         DiagnosticsRoutes diagnostics =
                 new DiagnosticsRoutes(created.discovery()::requireRoot, config.log()::flags, ProcessLog::recentLines);
         // A router has mutable state, so each event loop has its own.
-        ThreadLocal<Router> routers = ThreadLocal.withInitial(() -> router(created, gateway, diagnostics));
+        ThreadLocal<Handler<HttpServerRequest>> routers =
+                ThreadLocal.withInitial(() -> router(created, gateway, diagnostics));
         httpHandler = request -> routers.get().handle(request);
         probeHandler = OperatorRoutes.probes(vertx, created.health(), metrics);
         gate.open(EtcdGrpcService.of(
@@ -375,7 +377,8 @@ public final class Agent {
         });
     }
 
-    private Router router(Components created, GatewayRoutes gateway, DiagnosticsRoutes diagnostics) {
+    private Handler<HttpServerRequest> router(
+            Components created, GatewayRoutes gateway, DiagnosticsRoutes diagnostics) {
         Router router = Router.router(vertx);
         OperatorRoutes.mount(
                 vertx,
@@ -388,7 +391,11 @@ public final class Agent {
         new ReloadRoutes(reloader, created.discovery().gate()).mountOn(router);
         gateway.mountOn(router);
         page.mountOn(router);
-        return router;
+        Handler<HttpServerRequest> handler = router;
+        for (LookupShortcut.Route lookup : created.discovery().lookups()) {
+            handler = new LookupShortcut(vertx, config.hostNames(), lookup, handler);
+        }
+        return handler;
     }
 
     /** Transfers leadership, drains and deregisters the services, and closes all components. */

@@ -13,6 +13,7 @@ import dev.rollcall.agent.definition.ServiceSource;
 import dev.rollcall.agent.dns.DnsServer;
 import dev.rollcall.agent.grpc.CallHandler;
 import dev.rollcall.agent.grpc.ServiceRegistry;
+import dev.rollcall.agent.http.LookupShortcut;
 import dev.rollcall.agent.http.MemberList;
 import dev.rollcall.agent.http.consul.AgentInfo;
 import dev.rollcall.agent.http.consul.ConsulRoutes;
@@ -50,6 +51,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -84,6 +86,7 @@ final class Discovery {
     private final RemoteOperations operations;
     private final KvRoutes consulKeys;
     private final List<Consumer<Router>> routes;
+    private final List<LookupShortcut.Route> lookups = new ArrayList<>();
     private final Vertx vertx;
 
     /** Created by its first call, so that other agents load none of its classes. */
@@ -214,8 +217,8 @@ final class Discovery {
         limits.table(registry.table());
         limits.capacity(registry.table(), capacity, role::holdsStore);
         limits.protection(registry.table());
+        lookups.addAll(List.of(lists.lookup(), consul.lookup()));
         return List.of(
-                consul::mountLookup,
                 lists::mountOn,
                 historyRoutes::mountOn,
                 consul::mountOn,
@@ -344,6 +347,10 @@ final class Discovery {
 
     History history() {
         return history;
+    }
+
+    List<LookupShortcut.Route> lookups() {
+        return lookups;
     }
 
     /** Adds all HTTP routes to a router. */

@@ -22,6 +22,9 @@ public final class HostHeaderFilter implements Handler<RoutingContext> {
     private final Set<String> names = new HashSet<>();
     private final boolean allowAll;
 
+    /** Nearly all requests have the same header. */
+    private volatile String lastAllowed = "localhost";
+
     /** Accepts these names and {@code localhost}; {@code *} stands for any. */
     public HostHeaderFilter(List<String> allowed) {
         allowAll = allowed.contains("*");
@@ -32,10 +35,7 @@ public final class HostHeaderFilter implements Handler<RoutingContext> {
     @Override
     public void handle(RoutingContext context) {
         String header = context.request().getHeader(HttpHeaders.HOST);
-        if (allowAll
-                || context.request().version() == HttpVersion.HTTP_2
-                || header == null
-                || isAllowed(host(header))) {
+        if (allowAll || context.request().version() == HttpVersion.HTTP_2 || header == null || accepts(header)) {
             context.next();
             return;
         }
@@ -52,6 +52,17 @@ public final class HostHeaderFilter implements Handler<RoutingContext> {
         } catch (IllegalArgumentException invalid) {
             return "";
         }
+    }
+
+    private boolean accepts(String header) {
+        if (header.equals(lastAllowed)) {
+            return true;
+        }
+        boolean allowed = isAllowed(host(header));
+        if (allowed) {
+            lastAllowed = header;
+        }
+        return allowed;
     }
 
     private boolean isAllowed(String host) {

@@ -9,6 +9,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.io.IOException;
@@ -72,12 +73,18 @@ public final class OperatorRoutes {
 
     /** Mounts the routes that work without a store and accept any host name, for health probes and metrics. */
     static void mountAlways(Vertx vertx, Router router, HealthSource health, Metrics metrics) {
-        router.errorHandler(400, OperatorRoutes::malformedUrl);
-        router.route().handler(OperatorRoutes::requireParameters);
+        mountUrlCheck(router);
         HealthRoutes.mount(router, health, metrics);
         router.route("/version").handler(AllowedMethods.only("GET", context -> version(health, context)));
         MetricsPage page = new MetricsPage(vertx, metrics::page);
         router.route("/metrics").handler(AllowedMethods.only("GET,HEAD", context -> metrics(page, context)));
+    }
+
+    /** Mounts the first route of each router, and returns it. */
+    static Route mountUrlCheck(Router router) {
+        return router.errorHandler(400, OperatorRoutes::malformedUrl)
+                .route()
+                .handler(OperatorRoutes::requireParameters);
     }
 
     /** Decodes the parameters first, because an error in lazy decoding would occur in the middle of a handler. */

@@ -5,6 +5,7 @@ import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.http.AllowedMethods;
 import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.ListResponses;
+import dev.rollcall.agent.http.LookupShortcut;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.agent.http.body.RejectedException;
@@ -114,13 +115,18 @@ public final class ConsulRoutes {
         return lists.open();
     }
 
-    /** Mounts the route of most requests. It should be among the first, because a router tries its routes in order. */
-    public void mountLookup(Router router) {
+    /** Returns the route of most requests. */
+    public LookupShortcut.Route lookup() {
+        return new LookupShortcut.Route("/v1/health/service/", this::mountLookup);
+    }
+
+    private void mountLookup(Router router) {
         get(router, "/v1/health/service/:name", catalog.ofOne(catalog::health));
     }
 
-    /** Mounts all other routes. */
+    /** Mounts all routes. */
     public void mountOn(Router router) {
+        mountLookup(router);
         open(router, "/v1/status/leader", cluster::leader);
         open(router, "/v1/status/peers", cluster::peers);
         open(router, "/v1/agent/self", cluster::self);

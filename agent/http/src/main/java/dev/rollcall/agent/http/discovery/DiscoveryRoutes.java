@@ -12,6 +12,7 @@ import dev.rollcall.agent.http.AllowedMethods;
 import dev.rollcall.agent.http.Bodies;
 import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.ListResponses;
+import dev.rollcall.agent.http.LookupShortcut;
 import dev.rollcall.agent.http.Parameters;
 import dev.rollcall.agent.http.Problem;
 import dev.rollcall.agent.http.RequestFailures;
@@ -141,7 +142,7 @@ public final class DiscoveryRoutes {
     /** Mounts all routes. */
     public void mountOn(Router router) {
         get(router, gate, "/v1/services", ofAll(this::services));
-        get(router, gate, "/v1/services/:name", this::service);
+        mountLookup(router);
         get(router, gate, "/v1/instances", ofAll(this::instances));
         get(router, gate, VoterClient.SEARCH_PATH, this::search);
         get(router, gate, "/v1/prometheus/targets", ofAll(this::prometheusTargets));
@@ -151,6 +152,15 @@ public final class DiscoveryRoutes {
         router.post("/v1/agent/handover").failureHandler(InstanceRoutes::fail);
         post(router, "/v1/agent/handover", context -> withBody(context, body -> agent.handover(context, body)));
         post(router, "/v1/services/:name/confirm", losses::confirm);
+    }
+
+    /** Returns the route of most requests. */
+    public LookupShortcut.Route lookup() {
+        return new LookupShortcut.Route("/v1/services/", this::mountLookup);
+    }
+
+    private void mountLookup(Router router) {
+        get(router, gate, "/v1/services/:name", this::service);
     }
 
     /** Mounts a route for requests that change something. */

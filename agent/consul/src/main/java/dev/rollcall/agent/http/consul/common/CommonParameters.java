@@ -18,6 +18,10 @@ public final class CommonParameters {
     public static void check(RoutingContext context, ToleratedRequests tolerated) {
         HttpServerRequest request = context.request();
         ApiRequest.of(context).attach(tolerated);
+        if (request.query() == null) {
+            context.next();
+            return;
+        }
         Consumer<String> warnings = ToleratedRequests.of(ApiRequest.of(context));
         if (!request.getParam("peer", "").isEmpty()) {
             throw new RejectedException(

@@ -15,6 +15,15 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends responses with the headers and the plain-text errors of Consul's HTTP API. */
 public final class ConsulResponse {
+    // Encoded once, because each lookup sends them.
+    private static final CharSequence INDEX = HttpHeaders.createOptimized("X-Consul-Index");
+    private static final CharSequence KNOWN_LEADER = HttpHeaders.createOptimized("X-Consul-KnownLeader");
+    private static final CharSequence LAST_CONTACT = HttpHeaders.createOptimized("X-Consul-LastContact");
+    public static final CharSequence CONSISTENCY = HttpHeaders.createOptimized("X-Consul-Effective-Consistency");
+    private static final CharSequence JSON = HttpHeaders.createOptimized("application/json");
+    private static final CharSequence ACCEPT_ENCODING = HttpHeaders.createOptimized("Accept-Encoding");
+    private static final CharSequence NO_STORE = HttpHeaders.createOptimized("no-store");
+
     private ConsulResponse() {}
 
     /**
@@ -26,10 +35,10 @@ public final class ConsulResponse {
      */
     public static void setMeta(RoutingContext context, long index, long ageMs, boolean knownLeader) {
         context.response()
-                .putHeader("X-Consul-Index", Long.toString(Math.max(1, index)))
-                .putHeader("X-Consul-KnownLeader", Boolean.toString(knownLeader))
-                .putHeader("X-Consul-LastContact", Long.toString(Math.max(0, ageMs)))
-                .putHeader("X-Consul-Effective-Consistency", consistency(context));
+                .putHeader(INDEX, Long.toString(Math.max(1, index)))
+                .putHeader(KNOWN_LEADER, Boolean.toString(knownLeader))
+                .putHeader(LAST_CONTACT, Long.toString(Math.max(0, ageMs)))
+                .putHeader(CONSISTENCY, consistency(context));
     }
 
     private static String consistency(RoutingContext context) {
@@ -52,9 +61,9 @@ public final class ConsulResponse {
     /** Sets the headers of every JSON response. */
     public static HttpServerResponse jsonHead(RoutingContext context) {
         return context.response()
-                .putHeader(HttpHeaders.CONTENT_TYPE, "application/json")
-                .putHeader(HttpHeaders.VARY, "Accept-Encoding")
-                .putHeader(HttpHeaders.CACHE_CONTROL, "no-store");
+                .putHeader(HttpHeaders.CONTENT_TYPE, JSON)
+                .putHeader(HttpHeaders.VARY, ACCEPT_ENCODING)
+                .putHeader(HttpHeaders.CACHE_CONTROL, NO_STORE);
     }
 
     /** Sends a plain-text error. Responses with status 429 and 503 include {@code Retry-After}. */

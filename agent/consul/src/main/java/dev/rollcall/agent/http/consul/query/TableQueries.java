@@ -233,6 +233,6 @@ public final class TableQueries {
                     .putHeader("Age", Long.toString(outdated ? lookup.ageMs() / 1_000 : 0));
         }
         boolean stale = outdated || context.request().params().contains("stale");
-        context.response().putHeader("X-Consul-Effective-Consistency", stale ? "stale" : "leader");
+        context.response().putHeader(ConsulResponse.CONSISTENCY, stale ? "stale" : "leader");
     }
 }
