@@ -1,0 +1,133 @@
+package dev.rollcall.image;
+
+import dev.rollcall.agent.Main;
+import dev.rollcall.agent.base.Signals;
+import dev.rollcall.agent.http.DiagnosticsRoutes;
+import dev.rollcall.image.Invocation.Role;
+import dev.rollcall.net.text.PlainText;
+import dev.rollcall.net.text.TextFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import javax.management.JMException;
+import org.graalvm.nativeimage.RuntimeOptions;
+
+/** The entry point of the native executable. It prepares the process as the launcher script does, and calls {@link Main}. */
+public final class NativeMain {
+    private static final String SQLITE = "libsqlitejdbc.so";
+
+    /** A template can follow this many services. */
+    private static final long FILES_OF_TEMPLATE = 1_000;
+
+    private NativeMain() {}
+
+    public static void main(String[] words) {
+        List<String> args = List.of(words);
+        try {
+            switch (args.size() < 2 ? "" : args.get(0)) {
+                case Tools.SESSION -> System.exit(Tools.session(2));
+                case Tools.HOLD -> System.exit(Tools.hold(args));
+                case Tools.WATCHDOG -> System.exit(Tools.watchdog(Integer.parseInt(args.get(1))));
+                case Tools.SUPERVISE -> {
+                    System.setProperty("rollcall.program", args.get(1));
+                    args = args.subList(2, args.size());
+                }
+                default -> runWithoutMain(invocation(args));
+            }
+            prepare(invocation(args));
+        } catch (IOException | IllegalArgumentException e) {
+            report(String.valueOf(e.getMessage()));
+            System.exit(1);
+        }
+        Main.main(args.toArray(String[]::new));
+    }
+
+    private static Invocation invocation(List<String> args) {
+        return new Invocation(args, TextFile.variables(System.getenv()));
+    }
+
+    /** Returns only if this process has to run {@link Main}. */
+    private static void runWithoutMain(Invocation invocation) throws IOException {
+        if (invocation.is("archive")) {
+            report("the native executable needs no class-data archive");
+            System.exit(0);
+        }
+        if (Tools.EXECUTABLE.isEmpty()) {
+            return;
+        }
+        if (invocation.is("run")) {
+            System.exit(new Parent().superviseProgram());
+        }
+        if (Libc.getpid() == 1
+                && (invocation.is("template") || invocation.has("enable-script-checks", "config-file"))) {
+            System.exit(new Parent().collectOrphans());
+        }
+    }
+
+    private static void prepare(Invocation invocation) {
+        JavaOptions options = JavaOptions.parse(invocation.variables().getOrDefault(JavaOptions.VARIABLE, ""));
+        if (!options.unsupported().isEmpty()) {
+            report(JavaOptions.VARIABLE + ": the native executable ignores " + String.join(" ", options.unsupported()));
+        }
+        configureLibraries();
+        options.properties().forEach(System::setProperty);
+        RuntimeOptions.set("PrintGC", options.logsCollections());
+        Role role = invocation.role();
+        MemoryPlan plan = MemoryPlan.of(role, ControlGroup.ofThisProcess().memoryBytes(), options);
+        Libc.mallopt(Libc.M_ARENA_MAX, 2);
+        if (plan.frugal()) {
+            Libc.mallopt(Libc.M_MMAP_THRESHOLD, 128 << 10);
+            Libc.mallopt(Libc.M_TRIM_THRESHOLD, 128 << 10);
+        }
+        HeapSizer.start(plan);
+        // The program of a template expects the caller's limit.
+        Libc.raiseOpenFiles(invocation.is("template") ? FILES_OF_TEMPLATE : Long.MAX_VALUE);
+        if (role != Role.COMMAND) {
+            Signals.handle("QUIT", NativeMain::printThreads);
+            if (invocation.has("services-file", "config-file", "config-dir")) {
+                // A signal that nohup has made the process ignore would get no handler.
+                Libc.signal(Libc.SIGHUP, Libc.SIG_DFL);
+            }
+        }
+    }
+
+    private static void configureLibraries() {
+        System.setProperty("sun.misc.unsafe.memory.access", "allow");
+        System.setProperty("io.netty.leakDetection.level", "disabled");
+        System.setProperty("io.netty.jfr.enabled", "false");
+        System.setProperty("io.netty.handler.ssl.noOpenSsl", "true");
+        System.setProperty("picocli.converters.excludes", "java.sql.*");
+        // The executable contains the authorities that its builder trusted. Those of the system are newer.
+        Stream.of("/etc/ssl/certs/java/cacerts", "/etc/pki/java/cacerts")
+                .filter(file -> Files.isReadable(Path.of(file)))
+                .findFirst()
+                .ifPresent(file -> System.setProperty("javax.net.ssl.trustStore", file));
+        // The default is the working directory.
+        System.setProperty("java.library.path", "/usr/lib");
+        // Without installed libraries, SQLite and Netty unpack theirs.
+        Tools.EXECUTABLE
+                .map(Path::getParent)
+                .map(directory ->
+                        directory.endsWith("bin") ? directory.resolveSibling("lib") : directory.resolve("lib"))
+                .filter(lib -> Files.isRegularFile(lib.resolve(SQLITE)))
+                .ifPresent(lib -> {
+                    System.setProperty("java.library.path", lib.toString());
+                    System.setProperty("org.sqlite.lib.path", lib.toString());
+                    System.setProperty("org.sqlite.lib.name", SQLITE);
+                });
+    }
+
+    private static void printThreads() {
+        try {
+            System.out.println(DiagnosticsRoutes.threads());
+        } catch (JMException e) {
+            report("cannot list the threads: " + e.getMessage());
+        }
+    }
+
+    static void report(String problem) {
+        System.err.println("rollcall: " + PlainText.escape(problem));
+    }
+}
