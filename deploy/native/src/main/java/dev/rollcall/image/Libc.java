@@ -48,9 +48,12 @@ final class Libc {
     private static final int WNOHANG = 1;
     private static final int RLIMIT_NOFILE = 7;
     private static final int ENOENT = 2;
+    private static final int POSIX_SPAWN_SETSIGDEF = 0x04;
+    private static final int POSIX_SPAWN_SETSIGMASK = 0x08;
+    private static final int POSIX_SPAWN_SETSID = 0x80;
 
-    /** POSIX_SPAWN_SETSIGDEF, _SETSIGMASK and _SETSID. */
-    private static final short SPAWN_DETACHED = 0x04 | 0x08 | 0x80;
+    /** The bits of the signals 32 and 33. */
+    private static final long SIGNALS_OF_LIBRARY = 3L << 31;
 
     /** Room for a {@code sigset_t} or a {@code posix_spawnattr_t}. */
     private static final int STRUCT_BYTES = 512;
@@ -100,8 +103,12 @@ final class Libc {
     static int spawn(List<byte[]> command, boolean detached) throws IOException {
         long attributes = struct();
         initAttributes(attributes);
-        setDefaultSignals(attributes, ALL_SIGNALS);
-        setFlags(attributes, detached ? SPAWN_DETACHED : 0);
+        // The C library would leave its own signals ignored, and has no function that adds them to a set.
+        CLongPointer defaults = UnmanagedMemory.calloc(STRUCT_BYTES);
+        defaults.write(detached ? -1 : SIGNALS_OF_LIBRARY);
+        setDefaultSignals(attributes, defaults.rawValue());
+        setFlags(attributes, (short)
+                (POSIX_SPAWN_SETSIGDEF | (detached ? POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSID : 0)));
         CIntPointer pid = StackValue.get(Integer.BYTES);
         int error = posixSpawn(
                 pid, string(command.get(0)), 0, attributes, strings(command), strings(ownStrings("environ")));

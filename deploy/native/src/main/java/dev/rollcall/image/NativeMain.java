@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import javax.management.JMException;
 import org.graalvm.nativeimage.RuntimeOptions;
+import org.graalvm.nativeimage.VMRuntime;
 
 /** The entry point of the native executable. It prepares the process as the launcher script does, and calls {@link Main}. */
 public final class NativeMain {
@@ -24,6 +25,8 @@ public final class NativeMain {
     private NativeMain() {}
 
     public static void main(String[] words) {
+        // A runtime that does not parse the arguments leaves this to the program. It installs the handlers of signals.
+        VMRuntime.initialize();
         List<String> args = List.of(words);
         try {
             switch (args.size() < 2 ? "" : args.get(0)) {
