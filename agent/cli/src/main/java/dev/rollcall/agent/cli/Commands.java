@@ -179,13 +179,15 @@ public final class Commands implements CommandRunner {
 
     /** Adds only the named command if that is enough, because the model of all takes longer than most commands run. */
     private static void addCommands(CommandLine root, String name, Supplier<List<CommandHelp>> others) {
+        // Only the constructor of CommandLine applies the model transformer of a class.
         ALL.stream()
                 .filter(type -> !DESCRIBING.contains(name)
                         && type.getAnnotation(Command.class).name().equals(name))
                 .findFirst()
+                .map(CommandLine::new)
                 .ifPresent(root::addSubcommand);
         if (root.getSubcommands().isEmpty()) {
-            ALL.forEach(root::addSubcommand);
+            ALL.stream().map(CommandLine::new).forEach(root::addSubcommand);
             ServiceLoader.load(ExternalCommand.class).forEach(root::addSubcommand);
         }
         addHelpOption(root);
