@@ -7,6 +7,7 @@ import dev.rollcall.image.Invocation.Role;
 import dev.rollcall.net.text.PlainText;
 import dev.rollcall.net.text.TextFile;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -88,7 +89,9 @@ public final class NativeMain {
         // The program of a template expects the caller's limit.
         Libc.raiseOpenFiles(invocation.is("template") ? FILES_OF_TEMPLATE : Long.MAX_VALUE);
         if (role != Role.COMMAND) {
-            Signals.handle("QUIT", NativeMain::printThreads);
+            // An agent replaces this stream with its log, which limits the rate of lines.
+            PrintStream out = System.out;
+            Signals.handle("QUIT", () -> printThreads(out));
             if (invocation.has("services-file", "config-file", "config-dir")) {
                 // A signal that nohup has made the process ignore would get no handler.
                 Libc.signal(Libc.SIGHUP, Libc.SIG_DFL);
@@ -122,9 +125,9 @@ public final class NativeMain {
                 });
     }
 
-    private static void printThreads() {
+    private static void printThreads(PrintStream out) {
         try {
-            System.out.println(DiagnosticsRoutes.threads());
+            out.println(DiagnosticsRoutes.threads());
         } catch (JMException e) {
             report("cannot list the threads: " + e.getMessage());
         }
