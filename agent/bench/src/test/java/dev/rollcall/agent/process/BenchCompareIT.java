@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * rows are in {@link BenchEventsIT} and {@link BenchFootprintIT}, so that they rotate separately.
  */
 @LongTest(seconds = 90, benchmark = true)
+@JvmOnly("the command bench")
 class BenchCompareIT {
     @Test
     void printsEveryLoad(@TempDir Path directory) throws IOException, InterruptedException {

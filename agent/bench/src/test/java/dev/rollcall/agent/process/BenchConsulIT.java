@@ -12,6 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs Rollcall's side of {@code rollcall bench discovery --consul}, and {@code bench permissions}, in their minimal sizes. */
 @LongTest(seconds = 60, benchmark = true)
+@JvmOnly("the command bench")
 class BenchConsulIT {
     @Test
     void measuresLookupsWithPermissions(@TempDir Path directory) throws Exception {

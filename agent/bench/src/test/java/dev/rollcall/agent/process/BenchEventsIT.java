@@ -9,6 +9,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the rows of {@code rollcall bench compare} that measure expiries, failovers and registrations. */
 @LongTest(seconds = 130, benchmark = true)
+@JvmOnly("the command bench")
 class BenchEventsIT {
     @Test
     void printsEveryRow(@TempDir Path directory) throws Exception {

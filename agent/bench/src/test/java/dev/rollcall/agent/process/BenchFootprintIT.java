@@ -9,6 +9,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the rows of {@code rollcall bench compare} that measure starts and memory. */
 @LongTest(seconds = 100, benchmark = true)
+@JvmOnly("the command bench")
 class BenchFootprintIT {
     @Test
     void printsEveryRow(@TempDir Path directory) throws Exception {

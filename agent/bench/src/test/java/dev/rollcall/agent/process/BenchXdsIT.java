@@ -13,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code rollcall bench envoy} and {@code bench discovery} in their minimal sizes. */
 @LongTest(seconds = 70, benchmark = true)
+@JvmOnly("the command bench")
 class BenchXdsIT {
     @Test
     void measuresEnvoy(@TempDir Path directory) throws Exception {

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 
 /** Runs an external program in its own process. */
 public final class Program implements AutoCloseable {
@@ -47,12 +48,21 @@ public final class Program implements AutoCloseable {
             "consul",
             "micromamba install -c conda-forge consul");
 
+    private static volatile BiConsumer<List<String>, String> observer = (command, output) -> {};
+
+    private final List<String> command;
     private final Process process;
     private final BufferedReader output;
 
-    private Program(Process process) {
+    private Program(List<String> command, Process process) {
+        this.command = List.copyOf(command);
         this.process = process;
         this.output = process.inputReader(StandardCharsets.UTF_8);
+    }
+
+    /** Passes the output that tests read to an observer, with the command line. */
+    public static void observe(BiConsumer<List<String>, String> next) {
+        observer = next;
     }
 
     /** Skips the test if the program, a name on the PATH or an absolute path, does not exist. */
@@ -90,7 +100,7 @@ public final class Program implements AutoCloseable {
                         .filter(name -> name.startsWith("ETCD"))
                         .toList()));
         environment.put("ETCDCTL_API", "3");
-        return new Program(builder.start());
+        return new Program(command, builder.start());
     }
 
     /** Runs the program, requires this exit code, and returns the output. */
@@ -98,6 +108,7 @@ public final class Program implements AutoCloseable {
         try (Program program = start(command)) {
             StringBuilder printed = new StringBuilder();
             program.output.lines().forEach(line -> printed.append(line).append('\n'));
+            observer.accept(command, printed.toString());
             if (!program.process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 throw new AssertionError(command + " did not exit; output: " + printed);
             }
@@ -119,6 +130,7 @@ public final class Program implements AutoCloseable {
             if (line == null) {
                 throw new AssertionError("exited after " + lines);
             }
+            observer.accept(command, line);
             lines.add(line);
         }
         return lines;
@@ -128,6 +140,7 @@ public final class Program implements AutoCloseable {
     public void await(String text) throws IOException {
         StringBuilder printed = new StringBuilder();
         for (String line = output.readLine(); line != null; line = output.readLine()) {
+            observer.accept(command, line);
             if (line.contains(text)) {
                 return;
             }

@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -24,6 +25,7 @@ public final class AgentProcess implements AutoCloseable {
     private final List<String> arguments;
     private final List<String> jvm = new ArrayList<>(List.of("-Xmx160m"));
     private String jar = System.getProperty("rollcall.jar");
+    private boolean onJvm;
     private int clientPort;
     private List<String> wrapper = List.of();
     private Map<String, String> environment = Map.of();
@@ -94,6 +96,11 @@ public final class AgentProcess implements AutoCloseable {
         jar = file.toString();
     }
 
+    /** Chooses the jar from the next start on, even if the native executable is under test. */
+    public void setOnJvm(boolean chosen) {
+        onJvm = chosen;
+    }
+
     /**
      * Starts the agent through another program, with additional variables.
      *
@@ -108,18 +115,24 @@ public final class AgentProcess implements AutoCloseable {
 
     public void start() {
         List<String> command = new ArrayList<>(wrapper);
-        command.addAll(java(Path.of(jar)));
-        // Three processors give an agent two event loops on every machine.
-        command.add("-XX:ActiveProcessorCount=3");
-        command.addAll(jvm);
-        command.addAll(List.of("-jar", jar, "agent"));
+        Map<String, String> variables = new HashMap<>(environment);
+        if (isNative(Path.of(jar)) && !onJvm) {
+            command.addAll(List.of(NativeExecutable.path().toString(), "agent"));
+            variables.put("ROLLCALL_JAVA_OPTS", String.join(" ", jvm));
+        } else {
+            command.addAll(java(Path.of(jar)));
+            // Three processors give an agent two event loops on every machine.
+            command.add("-XX:ActiveProcessorCount=3");
+            command.addAll(jvm);
+            command.addAll(List.of("-jar", jar, "agent"));
+        }
         command.addAll(arguments);
         try {
             ProcessBuilder builder = new ProcessBuilder(command)
                     .redirectErrorStream(true)
                     .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
-            builder.environment().putAll(environment);
-            process = builder.start();
+            builder.environment().putAll(variables);
+            process = NativeExecutable.start(builder);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -216,6 +229,7 @@ public final class AgentProcess implements AutoCloseable {
         line.addAll(List.of(words));
         Process command = new ProcessBuilder(line).redirectErrorStream(true).start();
         String output = new String(command.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        NativeErrors.scan(line, output);
         return new Result(command.waitFor(), output);
     }
 
@@ -229,7 +243,20 @@ public final class AgentProcess implements AutoCloseable {
         return rollcall(currentJar());
     }
 
-    private static List<String> rollcall(Path jar) {
+    /** The {@code java} that runs the tests. */
+    public static String javaProgram() {
+        return JAVA.get(0);
+    }
+
+    private static boolean isNative(Path jar) {
+        return NativeExecutable.UNDER_TEST && jar.equals(currentJar());
+    }
+
+    /** Command line of any build. */
+    public static List<String> rollcall(Path jar) {
+        if (isNative(jar)) {
+            return List.of(NativeExecutable.path().toString());
+        }
         return Stream.concat(java(jar).stream(), Stream.of("-jar", jar.toString()))
                 .toList();
     }

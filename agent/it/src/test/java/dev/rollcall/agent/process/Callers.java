@@ -2,7 +2,6 @@ package dev.rollcall.agent.process;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.agent.cli.Commands;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.agent.tls.TlsSettings;
@@ -132,7 +131,7 @@ public final class Callers {
         }
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         PrintStream lines = new PrintStream(output, true, StandardCharsets.UTF_8);
-        int exit = Commands.run(List.of(words), environment, lines, lines);
+        int exit = TestCommands.run(List.of(words), environment, lines, lines);
         return new AgentProcess.Result(exit, output.toString(StandardCharsets.UTF_8));
     }
 

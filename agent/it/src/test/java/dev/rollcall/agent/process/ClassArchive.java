@@ -15,11 +15,13 @@ import java.util.stream.Stream;
 
 /**
  * An AppCDS archive of this build, as the launcher creates one. A build starts hundreds of agents, which would otherwise spend most of
- * their CPU time on loading classes. The run of a single test does without it.
+ * their CPU time on loading classes. The run of a single test, or on the native executable, does without it.
  */
 final class ClassArchive {
     /** The JVM options that use the archive. */
-    static final List<String> OPTIONS = System.getProperty("test.long") == null || System.getProperty("it.test") != null
+    static final List<String> OPTIONS = NativeExecutable.UNDER_TEST
+                    || System.getProperty("test.long") == null
+                    || System.getProperty("it.test") != null
             ? List.of()
             : List.of("-XX:SharedArchiveFile=" + findOrCreate());
 

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** A copy of the launcher and its jars in a separate directory, without AppCDS archives. */
+/** A copy of the launcher and its jars in a separate directory, without AppCDS archives; or a link to the native executable. */
 public final class InstalledCopy {
     /** Files of an installation. */
     private static final List<String> FILES = List.of("rollcall", "rollcall.jar", "lib");
@@ -21,6 +21,10 @@ public final class InstalledCopy {
         Path jar = Path.of(System.getProperty("rollcall.jar"));
         home = Files.createDirectory(directory.resolve("installation"));
         temporary = Files.createDirectory(directory.resolve("tmp"));
+        if (NativeExecutable.UNDER_TEST) {
+            Files.createSymbolicLink(launcher(), NativeExecutable.path());
+            return;
+        }
         Files.copy(jar.resolveSibling("rollcall"), launcher(), StandardCopyOption.COPY_ATTRIBUTES);
         Files.copy(jar, home.resolve("rollcall.jar"));
         Files.createSymbolicLink(home.resolve("lib"), jar.resolveSibling("lib"));
@@ -48,7 +52,7 @@ public final class InstalledCopy {
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
         builder.environment().put("TMPDIR", temporary.toString());
         builder.environment().putAll(environment);
-        return builder.start();
+        return NativeExecutable.start(builder);
     }
 
     /** Creates the AppCDS archives, as the package and the image have them. */

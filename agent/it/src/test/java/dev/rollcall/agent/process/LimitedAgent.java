@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /** An agent that the launcher sizes for a memory limit. A cgroup enforces the limit, if one can be created. */
 public final class LimitedAgent implements AutoCloseable {
+    /** The limit under which a client agent has to pass the floods. */
+    public static final int CLIENT_MIB = Integer.getInteger("flood.clientMiB", NativeExecutable.UNDER_TEST ? 64 : 96);
+
     private static final long START_S = 240;
 
     public final AgentMonitor monitor;

@@ -68,7 +68,7 @@ public final class LongTestSample implements PostDiscoveryFilter {
     private static List<Class<?>> select() {
         List<Class<?>> all = all();
         String which = System.getProperty("test.long"); // only set for integration tests
-        if (which == null || System.getProperty("it.test") != null) {
+        if (which == null || TestBuild.SMOKE || System.getProperty("it.test") != null) {
             return all;
         }
         List<Class<?>> selected = switch (which) {

@@ -37,11 +37,13 @@ public final class RunningCommand implements AutoCloseable {
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
         // With this option, the launcher creates no archive for an agent.
         builder.environment().put("ROLLCALL_JAVA_OPTS", "-Xshare:auto -XX:TieredStopAtLevel=1 -XX:+UseSerialGC");
-        process = builder.start();
+        process = NativeExecutable.start(builder);
     }
 
     public static String launcher() {
-        return AgentProcess.currentJar().resolveSibling("rollcall").toString();
+        return NativeExecutable.UNDER_TEST
+                ? NativeExecutable.path().toString()
+                : AgentProcess.currentJar().resolveSibling("rollcall").toString();
     }
 
     public String out() {

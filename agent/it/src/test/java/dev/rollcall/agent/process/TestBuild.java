@@ -11,6 +11,9 @@ public final class TestBuild {
     /** Whether the tests of every CI run fail if they cannot run, instead of being skipped. */
     public static final boolean CI = Boolean.getBoolean("test.ci");
 
+    /** Whether only the {@link Smoke} tests run, long ones included. */
+    public static final boolean SMOKE = Boolean.getBoolean("test.smoke");
+
     private TestBuild() {}
 
     /** How often a test repeats its work: in its short form, or with {@code -Pfull}. */

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.rollcall.agent.cli.Commands;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
@@ -154,7 +153,8 @@ class HandoverIT {
     private static byte[] command(AgentMonitor agent, String line) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         List<String> words = List.of((line + " --endpoints=127.0.0.1:" + agent.port()).split(" "));
-        assertEquals(0, Commands.run(words, Map.of(), new PrintStream(out, true, StandardCharsets.UTF_8), System.err));
+        assertEquals(
+                0, TestCommands.run(words, Map.of(), new PrintStream(out, true, StandardCharsets.UTF_8), System.err));
         return out.toByteArray();
     }
 

@@ -108,13 +108,13 @@ final class InputProbe implements AutoCloseable {
     }
 
     private Outcome runProcess(String[] variable, String arguments) throws IOException, InterruptedException {
-        List<String> line = new ArrayList<>(AgentProcess.rollcall());
-        line.set(line.indexOf("-jar") + 1, jar.toString());
+        List<String> line = new ArrayList<>(AgentProcess.rollcall(jar));
         line.addAll(List.of(arguments.split(" ", -1)));
         ProcessBuilder builder = new ProcessBuilder(line).redirectErrorStream(true);
         builder.environment().put(variable[0], variable[1]);
         Process process = builder.start();
         String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+        NativeErrors.scan(line, output);
         return new Outcome(process.waitFor() == 0, output);
     }
 

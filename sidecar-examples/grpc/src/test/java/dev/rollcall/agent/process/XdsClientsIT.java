@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.cli.Commands;
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.examples.grpc.XdsExample;
@@ -81,7 +80,8 @@ class XdsClientsIT {
         ByteArrayOutputStream file = new ByteArrayOutputStream();
         List<String> words = Stream.concat(Stream.of("xds", "bootstrap", client), Stream.of(arguments))
                 .toList();
-        assertEquals(0, Commands.run(words, Map.of(), new PrintStream(file, true, StandardCharsets.UTF_8), System.err));
+        assertEquals(
+                0, TestCommands.run(words, Map.of(), new PrintStream(file, true, StandardCharsets.UTF_8), System.err));
         return Files.write(Files.createTempFile(directory, client, ".json"), file.toByteArray());
     }
 
@@ -333,7 +333,7 @@ class XdsClientsIT {
                         List.of(
                                 "env",
                                 "GRPC_XDS_BOOTSTRAP=" + bootstrap("grpc", "--endpoints=127.0.0.1:" + voter),
-                                AgentProcess.rollcall().get(0),
+                                AgentProcess.javaProgram(),
                                 "-XX:TieredStopAtLevel=1",
                                 "-cp",
                                 System.getProperty("java.class.path"),

@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.cli.Commands;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.agent.process.TestCluster;
+import dev.rollcall.agent.process.TestCommands;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -76,7 +76,7 @@ class ClaimsIT {
                 .toList();
         assertEquals(
                 0,
-                Commands.run(
+                TestCommands.run(
                         command,
                         Map.of("ROLLCALL_ENDPOINTS", "127.0.0.1:" + port),
                         new PrintStream(output, true, StandardCharsets.UTF_8),

@@ -11,6 +11,7 @@ import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.client.Upstream;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.LongTest;
+import dev.rollcall.agent.process.NativeErrors;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.agent.tls.TlsSettings;
@@ -111,6 +112,7 @@ class SecureClusterIT {
         builder.environment().put("ETCDCTL_API", "3");
         Process process = builder.start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        NativeErrors.scan(command, output);
         return new Result(process.waitFor(), output);
     }
 

@@ -3,12 +3,12 @@ package dev.rollcall.agent.process.commands;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.cli.Commands;
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.agent.process.TestCluster;
+import dev.rollcall.agent.process.TestCommands;
 import dev.rollcall.registry.fixture.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -33,7 +33,7 @@ class DoctorIT {
     private int run(String... command) {
         output.reset();
         PrintStream out = new PrintStream(output, true, StandardCharsets.UTF_8);
-        return Commands.run(List.of(command), Map.of(), out, out);
+        return TestCommands.run(List.of(command), Map.of(), out, out);
     }
 
     private String output() {

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.cli.Commands;
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.TestCluster;
+import dev.rollcall.agent.process.TestCommands;
 import dev.rollcall.registry.fixture.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -92,6 +92,6 @@ class OperatorCommandsIT {
 
     private int run(String command, ByteArrayOutputStream bytes) {
         PrintStream out = new PrintStream(bytes, true, UTF_8);
-        return Commands.run(List.of(command.split(" ", -1)), Map.of("ROLLCALL_ENDPOINTS", endpoint), out, out);
+        return TestCommands.run(List.of(command.split(" ", -1)), Map.of("ROLLCALL_ENDPOINTS", endpoint), out, out);
     }
 }

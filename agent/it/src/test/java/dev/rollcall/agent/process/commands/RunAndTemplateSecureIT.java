@@ -4,10 +4,10 @@ import static dev.rollcall.agent.process.RunningCommand.read;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.cli.Commands;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.agent.process.RunningCommand;
+import dev.rollcall.agent.process.TestCommands;
 import dev.rollcall.registry.fixture.Await;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -80,6 +80,6 @@ class RunAndTemplateSecureIT {
     }
 
     private static int command(String... words) {
-        return Commands.run(List.of(words), Map.of(), System.out, System.err);
+        return TestCommands.run(List.of(words), Map.of(), System.out, System.err);
     }
 }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.process.JvmOnly;
 import dev.rollcall.agent.process.RunningCommand;
 import dev.rollcall.agent.process.SharedVoter;
 import dev.rollcall.agent.process.TestCluster;
@@ -78,6 +79,7 @@ class RunTransparencyIT {
     }
 
     @Test
+    @JvmOnly("a launcher script")
     void scriptOfTheCheckoutKeepsTheEnvironment() throws Exception {
         // Without a pom.xml beside it, the script builds nothing.
         Path checkout = directory.resolve("checkout");

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.cli.Commands;
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.TestCluster;
+import dev.rollcall.agent.process.TestCommands;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -116,7 +116,7 @@ class SupportBundleIT {
     private int run(String... command) {
         output.reset();
         PrintStream out = new PrintStream(output, true, StandardCharsets.UTF_8);
-        return Commands.run(List.of(command), Map.of("ROLLCALL_ENDPOINTS", "http://127.0.0.1:" + port), out, out);
+        return TestCommands.run(List.of(command), Map.of("ROLLCALL_ENDPOINTS", "http://127.0.0.1:" + port), out, out);
     }
 
     private void post(String path, String body) throws Exception {

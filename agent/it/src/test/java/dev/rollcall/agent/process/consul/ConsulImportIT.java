@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.cli.Commands;
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.agent.process.DnsAgent;
 import dev.rollcall.agent.process.TestCluster;
+import dev.rollcall.agent.process.TestCommands;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -103,7 +103,7 @@ class ConsulImportIT {
     private String run(int exitCode, String... more) {
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         PrintStream lines = new PrintStream(output, true, UTF_8);
-        int exit = Commands.run(
+        int exit = TestCommands.run(
                 Stream.concat(Stream.of("import", "consul"), Stream.of(more)).toList(), environment, lines, lines);
         assertEquals(exitCode, exit, () -> output.toString(UTF_8));
         return output.toString(UTF_8);

@@ -3,12 +3,12 @@ package dev.rollcall.agent.process.consul;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.rollcall.agent.cli.Commands;
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.agent.process.TestCluster;
+import dev.rollcall.agent.process.TestCommands;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.resolver.RegistrationOptions;
 import dev.rollcall.registry.resolver.RollcallClient;
@@ -75,7 +75,7 @@ class TraefikIT {
                 new Thread(load).start();
 
                 List<String> drain = List.of("drain", "web/one", "--wait", "--endpoints=" + address);
-                assertEquals(0, Commands.run(drain, Map.of(), System.out, System.err));
+                assertEquals(0, TestCommands.run(drain, Map.of(), System.out, System.err));
                 one.stop(0);
                 awaitResponses("two");
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.LongTest;
+import dev.rollcall.agent.process.NativeExecutable;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.model.AgentIdentity;
@@ -47,7 +48,10 @@ class CatalogIT {
                 AgentProcess client = client("client", voter, 0);
                 AgentProcess refusing = client("refusing", voter, 1, "--catalog=off")) {
             for (AgentProcess agent : List.of(voter, client, refusing)) {
-                agent.withJvm("-Xlog:class+load:file=" + classLog(agent)).start();
+                if (!NativeExecutable.UNDER_TEST) {
+                    agent.withJvm("-Xlog:class+load:file=" + classLog(agent));
+                }
+                agent.start();
                 Await.until(
                         agent + " is ready",
                         () -> get(portOf(agent, voter), "/readyz").statusCode() == 200);
@@ -76,16 +80,16 @@ class CatalogIT {
         Await.until(
                 "all instances are listed",
                 () -> ids(get(port, "/v1/instances")).size() == 3);
-        assertEquals("idle", state(port));
-        assertEquals(0, hazelcastThreads(agent));
-        assertFalse(Files.readString(classLog(agent)).contains("com.hazelcast"));
+        assertNoIndex(agent, port);
         assertEquals(400, get(port, filtered("zone =")).statusCode());
-        assertEquals("idle", state(port));
+        assertNoIndex(agent, port);
         assertEquals(
                 List.of("web-1"),
                 ids(get(port, filtered("zone == \"eu-1\" and tags contains blue and status == passing"))));
-        Await.until("the index is running", () -> state(port).equals("running"));
-        assertTrue(hazelcastThreads(agent) > 0);
+        // The native executable has no Hazelcast, and scans.
+        boolean indexed = !NativeExecutable.UNDER_TEST;
+        Await.until("the catalog is in use", () -> state(port).equals(indexed ? "running" : "limited"));
+        assertEquals(indexed, hazelcastThreads(agent) > 0);
         assertEquals(List.of("web-2", "web-3"), ids(get(port, filtered("meta.version != 7"))));
         assertEquals(
                 "[{\"name\":\"web\",\"endpoints\":1,\"instances\":2,\"statuses\":{\"passing\":1,\"critical\":1}}]",
@@ -102,6 +106,20 @@ class CatalogIT {
         Await.until(
                 "the change is reverted",
                 () -> ids(get(port, filtered("zone == \"us-1\""))).size() == 1);
+        if (indexed) {
+            assertIndex(agent, port);
+        }
+    }
+
+    private void assertNoIndex(AgentProcess agent, int port) throws Exception {
+        assertEquals(0, hazelcastThreads(agent));
+        if (!NativeExecutable.UNDER_TEST) {
+            assertEquals("idle", state(port));
+            assertFalse(Files.readString(classLog(agent)).contains("com.hazelcast"));
+        }
+    }
+
+    private void assertIndex(AgentProcess agent, int port) throws Exception {
         assertTrue(get(port, "/metrics").body().contains("\nrollcall_catalog_running 1\n"));
 
         String loaded = Files.readString(classLog(agent));

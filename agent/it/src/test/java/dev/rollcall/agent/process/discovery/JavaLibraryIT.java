@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.cli.Commands;
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.process.TestCommands;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.resolver.HealthReport;
 import dev.rollcall.registry.resolver.RegistrationException;
@@ -276,7 +276,7 @@ class JavaLibraryIT {
 
     private static List<String> service(String name, String end) {
         return List.of(
-                AgentProcess.rollcall().get(0),
+                AgentProcess.javaProgram(),
                 "-XX:TieredStopAtLevel=1",
                 "-cp",
                 System.getProperty("java.class.path"),
@@ -324,7 +324,7 @@ class JavaLibraryIT {
     private static String command(String... words) {
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(output, true, StandardCharsets.UTF_8);
-        assertEquals(0, Commands.run(List.of(words), Map.of(), out, System.err));
+        assertEquals(0, TestCommands.run(List.of(words), Map.of(), out, System.err));
         return output.toString(StandardCharsets.UTF_8);
     }
 }

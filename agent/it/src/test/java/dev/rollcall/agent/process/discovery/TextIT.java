@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.InstalledCopy;
+import dev.rollcall.agent.process.JvmOnly;
 import dev.rollcall.agent.process.LongTest;
+import dev.rollcall.agent.process.NativeExecutable;
 import java.io.File;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -61,6 +63,7 @@ class TextIT {
 
     /** Without the launcher the locale is not corrected; then the text must be refused. */
     @Test
+    @JvmOnly("a launcher script")
     void refusesUndecodableText() throws Exception {
         String jar = System.getProperty("java.home") + "/bin/java -jar " + System.getProperty("rollcall.jar");
         for (String command : List.of(
@@ -73,6 +76,7 @@ class TextIT {
 
     /** The agent distinguishes system errors by their message. */
     @Test
+    @JvmOnly("a launcher script")
     void usesEnglishSystemMessages() throws Exception {
         Path java = Files.createDirectories(directory.resolve("jdk/bin")).resolve("java");
         Files.writeString(java, "#!/bin/sh\nenv\n");
@@ -96,7 +100,7 @@ class TextIT {
         builder.environment().put("PATH", System.getenv("PATH"));
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
         builder.environment().putAll(environment);
-        Process process = builder.start();
+        Process process = NativeExecutable.start(builder);
         assertTrue(process.waitFor(60, TimeUnit.SECONDS));
         byte[] output = Files.readAllBytes(log.toPath());
         assertEquals(exitCode, process.exitValue(), () -> command + ": " + new String(output, StandardCharsets.UTF_8));

@@ -124,11 +124,7 @@ class SavedSnapshotIT {
     }
 
     private static String rollcall(String... arguments) throws Exception {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-jar",
-                System.getProperty("rollcall.jar")));
+        List<String> command = new ArrayList<>(AgentProcess.rollcall());
         command.addAll(List.of(arguments));
         return Program.run(0, command);
     }

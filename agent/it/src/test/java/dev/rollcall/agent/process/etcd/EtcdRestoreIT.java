@@ -10,6 +10,7 @@ import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.Callers;
+import dev.rollcall.agent.process.NativeExecutable;
 import dev.rollcall.agent.process.RealEtcd;
 import dev.rollcall.agent.process.SmallDisk;
 import dev.rollcall.agent.process.Store;
@@ -243,7 +244,9 @@ class EtcdRestoreIT {
         restore.addAll(List.of("snapshot", "restore", save("").toString()));
         // Without the JIT, the restore cannot end before the signal arrives.
         List<String> slow = new ArrayList<>(restore);
-        slow.add(1, "-Xint");
+        if (!NativeExecutable.UNDER_TEST) {
+            slow.add(1, "-Xint");
+        }
         slow.addAll(List.of("--skip-hash-check", "--data-dir=" + data));
         try (Program program = Program.start(slow)) {
             Await.until("the restore writes", 120, () -> Files.exists(data.resolve("restoring/state-1.db")));

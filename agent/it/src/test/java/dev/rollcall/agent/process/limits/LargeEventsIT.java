@@ -2,9 +2,9 @@ package dev.rollcall.agent.process.limits;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.agent.cli.Commands;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.LongTest;
+import dev.rollcall.agent.process.TestCommands;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.resolver.RegistrationOptions;
 import dev.rollcall.registry.resolver.RollcallClient;
@@ -33,7 +33,7 @@ class LargeEventsIT {
     void eventThatFollowsAnotherAtOnceDoesNotBlockTheEventLoop(@TempDir Path directory) {
         Path certs = directory.resolve("certs");
         List<String> init = List.of("certs", "init", "--hosts=127.0.0.1", "--directory=" + certs);
-        assertEquals(0, Commands.run(init, Map.of(), System.out, System.err));
+        assertEquals(0, TestCommands.run(init, Map.of(), System.out, System.err));
         try (AgentProcess agent = AgentProcess.singleVoter("n1", directory)) {
             String url = "https://127.0.0.1:" + agent.clientPort();
             agent.withArguments(

@@ -7,8 +7,10 @@ import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.InstalledCopy;
+import dev.rollcall.agent.process.LimitedAgent;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.agent.process.MemoryGroup;
+import dev.rollcall.agent.process.NativeExecutable;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.storage.api.PutRequest;
@@ -24,8 +26,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Tests that the whole process of an agent, not only its heap, stays within a container's memory limit under large values. If
@@ -45,14 +47,14 @@ class MemoryLimitIT {
     Path directory;
 
     @ParameterizedTest
-    @CsvSource({"128, false", "128, true", "256, true"})
+    @MethodSource("voterLimits")
     void voterStaysWithinLimitUnderLargeValues(int limitMiB, boolean archived) throws Exception {
         List<Integer> ports = TestCluster.ports(2);
         staysWithinLimit(installation(archived), limitMiB, ports.get(0), voterFlags(ports));
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
+    @MethodSource("archives")
     void clientAgentStaysWithinLimitUnderLargeValues(boolean archived) throws Exception {
         InstalledCopy copy = installation(archived);
         List<Integer> ports = TestCluster.ports(3);
@@ -60,7 +62,7 @@ class MemoryLimitIT {
         try {
             staysWithinLimit(
                     copy,
-                    96,
+                    LimitedAgent.CLIENT_MIB,
                     ports.get(2),
                     "--join=127.0.0.1:" + ports.get(0),
                     "--listen-client-urls=http://127.0.0.1:" + ports.get(2));
@@ -68,6 +70,16 @@ class MemoryLimitIT {
             voter.destroy();
             assertTrue(voter.waitFor(60, TimeUnit.SECONDS));
         }
+    }
+
+    static List<Arguments> voterLimits() {
+        return NativeExecutable.UNDER_TEST
+                ? List.of(Arguments.of(96, false), Arguments.of(128, false), Arguments.of(256, false))
+                : List.of(Arguments.of(128, false), Arguments.of(128, true), Arguments.of(256, true));
+    }
+
+    static List<Boolean> archives() {
+        return NativeExecutable.UNDER_TEST ? List.of(false) : List.of(false, true);
     }
 
     /** An agent without an AppCDS archive needs about 20 MiB more. */

@@ -58,7 +58,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests that no registration, record or query ends a client agent with 96 MiB or a voter with 256 MiB, or fails a probe. */
+/** Tests that no registration, record or query ends a small client agent or a voter with 256 MiB, or fails a probe. */
 @LongTest(seconds = 200)
 @SuppressWarnings("NullAway.Init")
 class RecordFloodIT {
@@ -127,7 +127,7 @@ class RecordFloodIT {
         opened.add(voter);
         client = new LimitedAgent(
                 copy,
-                96,
+                LimitedAgent.CLIENT_MIB,
                 ports.get(2),
                 directory.resolve("client.log"),
                 "--name=c1",

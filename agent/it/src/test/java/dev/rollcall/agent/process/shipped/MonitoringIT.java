@@ -244,6 +244,7 @@ class MonitoringIT {
                         "--listen-metrics-urls=" + host + ":2381")
                 .withJvm(Stream.concat(Stream.of("-Xmx96m"), Stream.of(jvm)).toArray(String[]::new))
                 .under(network.enter(), Map.of());
+        agent.setOnJvm(jvm.length > 0); // the version of the native executable is fixed
         resources.push(agent);
         agent.start();
         Await.until(

@@ -120,13 +120,8 @@ class HostNamesIT {
                 () -> get("127.0.0.2", PORTS.get(0), "/readyz").startsWith("ok"));
 
         List<String> command = new ArrayList<>(ownHosts());
-        command.addAll(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-jar",
-                System.getProperty("rollcall.jar"),
-                "services",
-                "--endpoints",
-                endpoints.get(0)));
+        command.addAll(AgentProcess.rollcall());
+        command.addAll(List.of("services", "--endpoints", endpoints.get(0)));
         assertTrue(Program.run(0, command).contains("web"));
     }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.rollcall.agent.process.InstalledCopy;
+import dev.rollcall.agent.process.JvmOnly;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.agent.process.TestCluster;
 import java.nio.file.Files;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the user's JVM options override and never contradict those of the launcher. */
 @LongTest(seconds = 8)
+@JvmOnly("the options of HotSpot")
 class JvmOptionsIT {
     /** Prevents the creation of AppCDS archives, and prints the effective JVM flags. */
     private static final String QUIET = " -Xshare:off -XX:+PrintFlagsFinal";

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.process.InstalledCopy;
+import dev.rollcall.agent.process.JvmOnly;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.registry.fixture.Await;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the launcher and its AppCDS archives. */
 @LongTest(seconds = 90)
+@JvmOnly("AppCDS archives")
 class LauncherIT {
     private static final String READY = "ready to serve client requests";
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.InstalledCopy;
+import dev.rollcall.agent.process.JvmOnly;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.registry.fixture.Await;
 import java.nio.file.Files;
@@ -45,16 +46,19 @@ class LauncherSignalsIT {
     }
 
     @Test
+    @JvmOnly("AppCDS archives")
     void stopsWhileCreatingArchive() throws Exception {
         assertStops(List.of(), "TERM", 143, "--name=n1");
     }
 
     @Test
+    @JvmOnly("AppCDS archives")
     void stopsWhileCreatingArchiveInContainer() throws Exception {
         assertStops(container(), "TERM", 143, "--name=n1");
     }
 
     @Test
+    @JvmOnly("AppCDS archives")
     void stopsTrainingStoreOfClientAgent() throws Exception {
         assertStops(container(), "TERM", 143, "--join=127.0.0.1:1");
     }

@@ -1,0 +1,48 @@
+package dev.rollcall.agent.process;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The executable that {@code -Drollcall.native=PATH} names. Tests then start it instead of the jar and its launcher. */
+public final class NativeExecutable {
+    private static final String FILE = System.getProperty("rollcall.native", "");
+
+    public static final boolean UNDER_TEST = !FILE.isEmpty();
+
+    /** Options of HotSpot that the executable does not need. */
+    private static final Pattern TUNING = Pattern.compile(
+            "-Xshare:.*|-XX:\\+?(UseSerialGC|ExitOnOutOfMemoryError|SurvivorRatio|TieredStopAtLevel).*");
+
+    private NativeExecutable() {}
+
+    /** A relative path begins at the root of the checkout. */
+    public static Path path() {
+        Path file = Path.of("../..").resolve(FILE).toAbsolutePath().normalize();
+        if (!Files.isRegularFile(file)) {
+            throw new IllegalStateException(
+                    "-Drollcall.native names no file: " + file + "; run mvn -B package -Pnative -DskipTests");
+        }
+        return file;
+    }
+
+    /** Starts a process. If the executable is under test, translates the JVM options for it, and watches the output files. */
+    public static Process start(ProcessBuilder builder) throws IOException {
+        if (UNDER_TEST) {
+            builder.environment().computeIfPresent("ROLLCALL_JAVA_OPTS", (name, options) -> translate(options));
+            NativeErrors.watch(builder.redirectOutput());
+            NativeErrors.watch(builder.redirectError());
+        }
+        return builder.start();
+    }
+
+    private static String translate(String options) {
+        return Stream.of(options.split(" "))
+                .filter(TUNING.asMatchPredicate().negate())
+                .map(option -> option.replace("-XX:MaxNewSize=", "-Xmn"))
+                .collect(Collectors.joining(" "));
+    }
+}
