@@ -53,7 +53,11 @@ class EtcdConformanceTest {
         List<Integer> ports = RealEtcd.ports();
         port = ports.get(0);
         List<String> flags = RealEtcd.flags(directory, ports);
-        server = SERVER.equals("etcd") ? new RealEtcd(ports, flags) : new LocalMember(port, flags);
+        server = startServer(directory, ports, flags);
+    }
+
+    AutoCloseable startServer(Path directory, List<Integer> ports, List<String> flags) throws Exception {
+        return SERVER.equals("etcd") ? new RealEtcd(ports, flags) : new LocalMember(port, flags);
     }
 
     @AfterEach

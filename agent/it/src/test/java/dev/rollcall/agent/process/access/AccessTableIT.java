@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.Callers.Who;
+import dev.rollcall.agent.process.Smoke;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.registry.dns.DerivedLabel;
 import dev.rollcall.registry.fixture.Await;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Sends each request of {@code access-table.txt} as each kind of caller to a voter and to client agents. */
+@Smoke
 class AccessTableIT {
     private static final List<String> COLUMNS = List.of("local", "remote", "foreign", "reader", "owner", "root");
     private static final String SECRET = "output-4711";

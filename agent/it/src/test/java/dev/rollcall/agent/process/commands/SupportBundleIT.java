@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.process.Smoke;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.agent.process.TestCommands;
 import java.io.ByteArrayOutputStream;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Saves support bundles of an agent that knows several secrets. */
+@Smoke
 class SupportBundleIT {
     private static final String SECRET = "7hunder-5torm";
 

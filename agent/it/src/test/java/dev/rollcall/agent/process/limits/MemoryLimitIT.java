@@ -11,6 +11,7 @@ import dev.rollcall.agent.process.LimitedAgent;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.agent.process.MemoryGroup;
 import dev.rollcall.agent.process.NativeExecutable;
+import dev.rollcall.agent.process.Smoke;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.storage.api.PutRequest;
@@ -55,6 +56,7 @@ class MemoryLimitIT {
 
     @ParameterizedTest
     @MethodSource("archives")
+    @Smoke
     void clientAgentStaysWithinLimitUnderLargeValues(boolean archived) throws Exception {
         InstalledCopy copy = installation(archived);
         List<Integer> ports = TestCluster.ports(3);

@@ -1,0 +1,97 @@
+package dev.rollcall.agent.process.executable;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.agent.process.AgentMonitor;
+import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.process.Callers;
+import dev.rollcall.agent.process.Callers.Who;
+import dev.rollcall.agent.process.NativeExecutable;
+import dev.rollcall.agent.process.NativeOnly;
+import dev.rollcall.agent.process.Smoke;
+import dev.rollcall.agent.process.TestCluster;
+import dev.rollcall.registry.fixture.Await;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests that the native executable and the JVM share data directories and clusters. */
+@Smoke
+@NativeOnly
+class MixedRuntimesIT {
+    private final Callers callers = new Callers(null);
+
+    @Test
+    void dataDirectoryPassesFromTheJvmAndBack(@TempDir Path directory) throws IOException {
+        try (AgentProcess agent = AgentProcess.singleVoter("n1", directory)) {
+            String url = "http://127.0.0.1:" + agent.clientPort();
+            for (int run = 0; run < 3; run++) {
+                agent.setOnJvm(run != 1);
+                agent.start();
+                new AgentMonitor(agent.clientPort()).awaitReady();
+                assertEquals(run == 1, isNative(agent));
+                write(url, run);
+                assertHasWrites(url, run + 1);
+                agent.kill();
+            }
+        }
+    }
+
+    @Test
+    void eachRuntimeLeadsTheOther(@TempDir Path directory) throws IOException {
+        try (TestCluster cluster = new TestCluster(directory)) {
+            cluster.agent(0).setOnJvm(true);
+            cluster.start();
+            assertFalse(isNative(cluster.agent(0)));
+            assertTrue(isNative(cluster.agent(1)));
+            int writes = 0;
+            for (String leader : List.of("n0", "n1")) {
+                command(cluster.url(0), "move-leader", leader);
+                for (int i = 0; i < cluster.size(); i++) {
+                    write(cluster.url(i), writes++);
+                }
+                for (int i = 0; i < cluster.size(); i++) {
+                    assertHasWrites(cluster.url(i), writes);
+                }
+            }
+            // Each write now needs both runtimes.
+            cluster.agent(2).kill();
+            command(cluster.url(0), "kv", "put", "last", "of two");
+            assertTrue(command(cluster.url(1), "kv", "get", "last").endsWith("of two"));
+        }
+    }
+
+    private static boolean isNative(AgentProcess agent) throws IOException {
+        return Files.isSameFile(NativeExecutable.path(), Path.of("/proc/" + agent.pid() + "/exe"));
+    }
+
+    private void write(String url, int number) {
+        command(url, "kv", "put", "key-" + number, "value-" + number);
+        callers.awaitStatus(200, Who.LOCAL, URI.create(url).getPort(), Callers.register("web", "web-" + number));
+    }
+
+    private void assertHasWrites(String url, int count) {
+        String values = command(url, "kv", "get", "--prefix", "key-");
+        AgentMonitor agent = new AgentMonitor(URI.create(url).getPort());
+        for (int i = 0; i < count; i++) {
+            assertTrue(values.contains("value-" + i), values);
+            String id = "web-" + i;
+            Await.until(
+                    url + " lists " + id,
+                    () -> agent.get("/v1/services/web?all=true").body().contains(id));
+        }
+    }
+
+    private String command(String url, String... words) {
+        return callers.ok(
+                0,
+                Stream.concat(Stream.of(words), Stream.of("--endpoints=" + url)).toArray(String[]::new));
+    }
+}
