@@ -118,7 +118,7 @@ public final class AgentProcess implements AutoCloseable {
         Map<String, String> variables = new HashMap<>(environment);
         if (isNative(Path.of(jar)) && !onJvm) {
             command.addAll(List.of(NativeExecutable.path().toString(), "agent"));
-            variables.put("ROLLCALL_JAVA_OPTS", String.join(" ", jvm));
+            variables.putIfAbsent("ROLLCALL_JAVA_OPTS", NativeExecutable.withEqualHeap(String.join(" ", jvm)));
         } else {
             command.addAll(java(Path.of(jar)));
             // Three processors give an agent two event loops on every machine.

@@ -39,6 +39,14 @@ public final class NativeExecutable {
         return builder.start();
     }
 
+    /** Enlarges the heap so that an agent has the limits that it has on a JVM, whose references are smaller. */
+    static String withEqualHeap(String options) {
+        return Pattern.compile("-Xmx(\\d+)([mg])").matcher(options).replaceAll(size -> {
+            long mib = Long.parseLong(size.group(1)) << (size.group(2).equals("g") ? 10 : 0);
+            return "-Xmx" + mib * 4 / 3 + "m";
+        });
+    }
+
     private static String translate(String options) {
         return Stream.of(options.split(" "))
                 .filter(TUNING.asMatchPredicate().negate())

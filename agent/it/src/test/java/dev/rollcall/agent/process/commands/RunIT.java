@@ -8,6 +8,7 @@ import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.RunningCommand;
 import dev.rollcall.agent.process.SharedVoter;
+import dev.rollcall.agent.process.Smoke;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code rollcall run} through the launcher. The commands are shell scripts; this test listens on their port. */
+@Smoke
 class RunIT {
     /** Prints each signal, and ends when its input does. */
     private static final String SCRIPT = """

@@ -8,6 +8,7 @@ import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.JvmOnly;
+import dev.rollcall.agent.process.NativeExecutable;
 import dev.rollcall.agent.process.RunningCommand;
 import dev.rollcall.agent.process.SharedVoter;
 import dev.rollcall.agent.process.Smoke;
@@ -21,6 +22,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -77,7 +79,17 @@ class RunTransparencyIT {
             })
     void startsAsWithoutRollcall(String script) throws Exception {
         Program.assume("script");
-        assertEquals(outcome(script, List.of("nice", "-n0")), outcome(script, run(RunningCommand.launcher())));
+        assertEquals(
+                comparable(outcome(script, List.of("nice", "-n0"))),
+                comparable(outcome(script, run(RunningCommand.launcher()))));
+    }
+
+    /** Signals 32 and 33 belong to the C library, which changes them in a process with threads. No program can use them. */
+    private static String comparable(String outcome) {
+        long reserved = NativeExecutable.UNDER_TEST ? 3L << 31 : 0;
+        return Pattern.compile("(?<=SigIgn:\t)\\w+")
+                .matcher(outcome)
+                .replaceAll(mask -> Long.toHexString(Long.parseUnsignedLong(mask.group(), 16) & ~reserved));
     }
 
     @Test

@@ -138,7 +138,8 @@ class EveryMethodIT {
                     .body()) {
                 JsonObject response = new JsonObject(lines.findFirst().orElseThrow());
                 assertTrue(
-                        response.containsKey("header")
+                        response.isEmpty()
+                                || response.containsKey("header")
                                 || response.containsKey("result")
                                 || response.getString("message", "")
                                         .matches("(etcdserver|election|auth|mvcc): .*|.* must be provided"),

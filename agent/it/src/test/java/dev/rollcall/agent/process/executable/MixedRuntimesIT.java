@@ -91,7 +91,7 @@ class MixedRuntimesIT {
 
     private String command(String url, String... words) {
         return callers.ok(
-                0,
+                URI.create(url).getPort(),
                 Stream.concat(Stream.of(words), Stream.of("--endpoints=" + url)).toArray(String[]::new));
     }
 }

@@ -120,11 +120,12 @@ class WithoutLauncherIT {
     }
 
     @Test
-    void printsItsThreadsOnQuit() {
+    void survivesSigpipeAndPrintsItsThreadsAtSigquit() {
         try (AgentProcess agent =
                 AgentProcess.singleVoter("n1", directory).under(List.of("env", "--default-signal"), Map.of())) {
             agent.start();
             new AgentMonitor(agent.clientPort()).awaitReady();
+            agent.signal("PIPE");
             agent.signal("QUIT");
             Await.until("the threads are printed", () -> agent.log().contains("\"raft\""));
             assertEquals(0, agent.terminate(), agent::log);

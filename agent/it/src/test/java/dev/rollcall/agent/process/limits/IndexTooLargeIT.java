@@ -16,6 +16,7 @@ import dev.rollcall.storage.api.PutRequest;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -38,11 +39,11 @@ class IndexTooLargeIT {
             fill(agent.clientPort());
             agent.terminate();
 
-            agent.withJvm("-Xmx48m").start();
+            start(agent, "-Xmx48m");
             String advised = awaitAdvice(agent);
 
             for (String heap : List.of("-Xmx80m", advised)) {
-                agent.withJvm(heap).start();
+                start(agent, heap);
                 monitor.awaitReady();
                 assertEquals(
                         heap.equals(advised),
@@ -65,12 +66,22 @@ class IndexTooLargeIT {
             Await.until("the log is truncated", () -> !bySnapshot || n1.firstIndex() > entries);
             Node n2 = cluster.node("n2");
             n2.jvm = List.of(bySnapshot ? "-Xmx48m" : "-Xmx60m");
+            n2.variables = exactly(n2.jvm.get(0));
             cluster.add(n2, true, n1);
 
             n2.start("existing", List.of(n1, n2));
 
             awaitAdvice(n2.process);
         }
+    }
+
+    private static void start(AgentProcess agent, String heap) {
+        agent.withJvm(heap).under(List.of(), exactly(heap)).start();
+    }
+
+    /** The native executable gets no larger heap here: its advice has to hold as it is. */
+    private static Map<String, String> exactly(String heap) {
+        return Map.of("ROLLCALL_JAVA_OPTS", heap);
     }
 
     private static String awaitAdvice(AgentProcess agent) {
