@@ -66,7 +66,7 @@
     <!-- The one seed of all random tests. By default it is the start of the build: day of the year and time. -->
     <maven.build.timestamp.format>DHHmmss</maven.build.timestamp.format>
     <test.seed>${maven.build.timestamp}</test.seed>
-    <!-- Which classes marked LongTest run: none, rotation (those of every CI run, and the fifth that the seed selects) or all. -->
+    <!-- Which classes marked LongTest run: none, rotation (those of every CI run, and the tenth that the seed selects) or all. -->
     <test.long>none</test.long>
     <test.mutants>2</test.mutants>
     <sim.runs>4</sim.runs>

@@ -16,7 +16,7 @@ concurrency:
   cancel-in-progress: true
 
 env:
-  # Nightly and manual runs take all tests. Other runs take their number as the seed: five in a row cover all long tests, and a
+  # Nightly and manual runs take all tests. Other runs take their number as the seed: ten in a row cover all long tests, and a
   # repeated run keeps its seed.
   SAMPLE: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'all' || github.run_number }}
   SEED: ${{ github.run_number }}

@@ -34,7 +34,7 @@ public final class SkippedTests {
         List<String> lines = new ArrayList<>(summary(Path.of(args[0]).normalize(), args[1]));
         switch (args[2]) {
             case "none" -> lines.add("Long tests are not part of this build: .ci/run runs a sample, -Pfull runs all.");
-            case "rotation" -> lines.add("Long tests rotate: this seed and the next four cover all.");
+            case "rotation" -> lines.add("Long tests rotate: this seed and the next nine cover all.");
             default -> {}
         }
         lines.add("Seed of the tests: " + args[1]);

@@ -15,7 +15,7 @@ import org.junit.platform.launcher.PostDiscoveryFilter;
 /** Selects the {@link LongTest} classes of a build by {@code -Dtest.long}, and prints the selection. */
 public final class LongTestSample implements PostDiscoveryFilter {
     /** This many consecutive seeds cover all classes. */
-    public static final int GROUPS = 5;
+    public static final int GROUPS = 10;
 
     private static final List<Class<?>> SELECTED = select();
 

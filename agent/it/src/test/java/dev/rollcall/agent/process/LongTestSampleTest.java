@@ -18,9 +18,9 @@ class LongTestSampleTest {
 
     @ParameterizedTest
     @ValueSource(longs = {0, 3, 32_766, 365_235_959, -2})
-    void fiveConsecutiveSeedsCoverAllTests(long first) {
+    void tenConsecutiveSeedsCoverAllTests(long first) {
         Set<Class<?>> covered = new HashSet<>();
-        for (long seed = first; seed < first + 5; seed++) {
+        for (long seed = first; seed < first + 10; seed++) {
             List<Class<?>> selected = LongTestSample.rotation(ALL, seed);
             assertTrue(selected.size() < ALL.size() / 2, selected::toString);
             covered.addAll(selected);
@@ -29,7 +29,7 @@ class LongTestSampleTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {0, 1, 2, 3, 4})
+    @ValueSource(longs = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9})
     void everySeedSelectsTheTestsOfSafety(long seed) {
         List<Class<?>> selected = LongTestSample.rotation(ALL, seed);
         assertTrue(

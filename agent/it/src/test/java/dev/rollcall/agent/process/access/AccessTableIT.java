@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.Callers.Who;
+import dev.rollcall.agent.process.NativeExecutable;
 import dev.rollcall.agent.process.Smoke;
+import dev.rollcall.agent.process.TestBuild;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.registry.dns.DerivedLabel;
 import dev.rollcall.registry.fixture.Await;
@@ -25,7 +27,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Sends each request of {@code access-table.txt} as each kind of caller to a voter and to client agents. */
 @Smoke
@@ -56,8 +58,13 @@ class AccessTableIT {
         return rows;
     }
 
+    /** The short form takes turns by the seed. That of the native executable always has TLS. */
+    static List<Boolean> withTls() {
+        return TestBuild.FULL ? List.of(false, true) : List.of(NativeExecutable.UNDER_TEST || TestBuild.SEED % 2 == 1);
+    }
+
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
+    @MethodSource("withTls")
     void everyRouteTreatsEveryCallerAsTheTableSays(boolean tls) throws Exception {
         Path certificates = directory.resolve("certs");
         Callers callers = new Callers(tls ? certificates : null);
