@@ -2,6 +2,7 @@ package dev.rollcall.image;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -48,6 +49,11 @@ final class Libc {
     private static final int WNOHANG = 1;
     private static final int RLIMIT_NOFILE = 7;
     private static final int ENOENT = 2;
+    private static final int O_RDWR = 2;
+    private static final int O_CLOEXEC = 0x80000;
+    private static final int F_GETFD = 1;
+    private static final int F_SETFD = 2;
+    private static final int FD_CLOEXEC = 1;
     private static final int POSIX_SPAWN_SETSIGDEF = 0x04;
     private static final int POSIX_SPAWN_SETSIGMASK = 0x08;
     private static final int POSIX_SPAWN_SETSID = 0x80;
@@ -101,6 +107,7 @@ final class Libc {
      * @param detached whether it gets a session of its own, without blocked or ignored signals
      */
     static int spawn(List<byte[]> command, boolean detached) throws IOException {
+        closeExecutableOnExec();
         long attributes = struct();
         initAttributes(attributes);
         // The C library would leave its own signals ignored, and has no function that adds them to a set.
@@ -119,13 +126,38 @@ final class Libc {
     }
 
     /** Replaces this process with a program. If that fails, says why and returns the exit code of a shell. */
-    static int exec(List<byte[]> command) {
+    static int exec(List<byte[]> command) throws IOException {
+        closeExecutableOnExec();
         CIntPointer errno = errnoLocation();
         execvp(string(command.get(0)), strings(command));
         int error = errno.read();
         NativeMain.report("cannot run '" + new String(command.get(0), StandardCharsets.UTF_8) + "': "
                 + CTypeConversion.toJavaString(strerror(error)));
         return error == ENOENT ? 127 : 126;
+    }
+
+    /**
+     * Occupies the standard streams that the caller has closed, until the next exec. Otherwise a file would get such a number, and
+     * Java would leave {@code /dev/null} in its place.
+     */
+    static void holdClosedStreams() {
+        for (int descriptor = 0; descriptor <= 2; descriptor++) {
+            if (fcntl(descriptor, F_GETFD, 0) < 0) {
+                open(string("/dev/null".getBytes(StandardCharsets.US_ASCII)), O_RDWR | O_CLOEXEC);
+            }
+        }
+    }
+
+    /** The runtime keeps the executable open, and would pass that descriptor on to other programs. */
+    private static void closeExecutableOnExec() throws IOException {
+        Path executable = Files.readSymbolicLink(Path.of("/proc/self/exe"));
+        try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(Path.of("/proc/self/fd"))) {
+            for (Path descriptor : descriptors) {
+                if (Files.readSymbolicLink(descriptor).equals(executable)) {
+                    fcntl(Integer.parseInt(descriptor.getFileName().toString()), F_SETFD, FD_CLOEXEC);
+                }
+            }
+        }
     }
 
     /** Returns the strings of {@code cmdline} or {@code environ}, which need not be text. */
@@ -188,6 +220,12 @@ final class Libc {
 
     @CFunction("malloc_trim")
     static native int trimHeap(long keptBytes);
+
+    @CFunction
+    private static native int open(long path, int flags);
+
+    @CFunction
+    private static native int fcntl(int descriptor, int command, int argument);
 
     @CFunction
     private static native int sigfillset(long set);

@@ -26,6 +26,7 @@ public final class NativeMain {
     private NativeMain() {}
 
     public static void main(String[] words) {
+        Libc.holdClosedStreams();
         // A runtime that does not parse the arguments leaves this to the program. It installs the handlers of signals.
         VMRuntime.initialize();
         List<String> args = List.of(words);

@@ -2,8 +2,8 @@ package dev.rollcall.storage.apply;
 
 /** The index of the store does not fit this member's heap. The message is one line for the operator. */
 public final class IndexTooLargeException extends RuntimeException {
-    /** The quota of the index is a third of the heap. The rest is space to grow. */
-    private static final int HEAP_PER_INDEX = 4;
+    /** The quota of the index is a third of the heap, or a quarter in the native executable. The rest is space to grow. */
+    private static final int HEAP_PER_INDEX = 5;
     /** Memory of the JVM itself. Buffers outside the heap take up to its size again. */
     private static final int JVM_MIB = 110;
 
