@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.stream.Stream;
 import javax.management.JMException;
 import org.graalvm.nativeimage.RuntimeOptions;
-import org.graalvm.nativeimage.VMRuntime;
 
 /** The entry point of the native executable. It prepares the process as the launcher script does, and calls {@link Main}. */
 public final class NativeMain {
@@ -27,8 +26,6 @@ public final class NativeMain {
 
     public static void main(String[] words) {
         Libc.holdClosedStreams();
-        // A runtime that does not parse the arguments leaves this to the program. It installs the handlers of signals.
-        VMRuntime.initialize();
         List<String> args = List.of(words);
         try {
             switch (args.size() < 2 ? "" : args.get(0)) {
@@ -89,6 +86,7 @@ public final class NativeMain {
         HeapSizer.start(plan);
         // The program of a template expects the caller's limit.
         Libc.raiseOpenFiles(invocation.is("template") ? FILES_OF_TEMPLATE : Long.MAX_VALUE);
+        handleSignalsLikeJvm();
         if (role != Role.COMMAND) {
             // An agent replaces this stream with its log, which limits the rate of lines.
             PrintStream out = System.out;
@@ -98,6 +96,18 @@ public final class NativeMain {
                 Libc.signal(Libc.SIGHUP, Libc.SIG_DFL);
             }
         }
+    }
+
+    /**
+     * {@code VMRuntime.initialize} would do this. It is never called, because it also freezes the options that {@link HeapSizer}
+     * changes.
+     */
+    private static void handleSignalsLikeJvm() {
+        for (String name : List.of("HUP", "INT", "TERM")) {
+            Signals.handle(name, () -> System.exit(Libc.SIGNALED + Libc.SIGNALS.indexOf(name)));
+        }
+        // The write fails instead. Other programs would inherit an ignored signal, but do not inherit a handler.
+        List.of("PIPE", "XFSZ").forEach(name -> Signals.handle(name, () -> {}));
     }
 
     private static void configureLibraries() {
