@@ -159,20 +159,21 @@ public record DnsQuery(
      * '_' become {@code \ddd}.
      */
     private static @Nullable String readName(ByteBuf message) {
-        StringBuilder name = new StringBuilder();
-        int start = message.readerIndex();
-        while (message.isReadable()) {
-            int length = message.readUnsignedByte();
+        byte[] bytes = new byte[Math.min(message.readableBytes(), MAX_NAME)];
+        message.getBytes(message.readerIndex(), bytes);
+        StringBuilder name = new StringBuilder(bytes.length);
+        int at = 0;
+        while (at < bytes.length) {
+            int length = bytes[at++] & 0xFF;
             if (length == 0) {
+                message.skipBytes(at);
                 return name.isEmpty() ? "." : name.toString();
             }
-            if (length > MAX_LABEL
-                    || message.readableBytes() < length
-                    || message.readerIndex() - start + length >= MAX_NAME) {
+            if (length > MAX_LABEL || at + length >= bytes.length) {
                 return null;
             }
             for (int i = 0; i < length; i++) {
-                append(name, message.readUnsignedByte());
+                append(name, bytes[at++] & 0xFF);
             }
             name.append('.');
         }

@@ -2,11 +2,12 @@ package dev.rollcall.registry.dns;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.dns.DefaultDnsRecordEncoder;
+import io.netty.handler.codec.dns.DnsRawRecord;
 import io.netty.handler.codec.dns.DnsRecordType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes a DNS response with Netty's record encoder. Each owner name is a compression pointer to the question or an
+ * Encodes a DNS response. Each owner name is a compression pointer to the question or an
  * earlier record, which more than doubles the number of addresses that fit into a datagram.
  */
 public final class DnsResponse extends DefaultDnsRecordEncoder {
@@ -38,7 +39,6 @@ public final class DnsResponse extends DefaultDnsRecordEncoder {
     private final ByteBuf out;
     private final int start;
     private final int end;
-    private int ownerAt;
 
     private DnsResponse(ByteBuf out, int end) {
         this.out = out;
@@ -67,7 +67,7 @@ public final class DnsResponse extends DefaultDnsRecordEncoder {
 
     private boolean write(DnsQuery query, DnsAnswer answer, boolean recursion, DnsQuery.@Nullable Edns edns) {
         int code = answer.code().intValue();
-        out.writeZero(HEADER_BYTES).writeBytes(query.question());
+        out.writeLong(0).writeInt(0).writeBytes(query.question());
         int count = answer.answers().size();
         int answers = 0;
         int[] targets = new int[Math.min(count, (end - start) / HEADER_BYTES)];
@@ -85,11 +85,11 @@ public final class DnsResponse extends DefaultDnsRecordEncoder {
         int additional = 0;
         for (int i = 0; i < answers && answers == count; i++) {
             DnsRecord next = answer.answer(i);
-            int target = targets[i]
-                    - start
-                    - next.raw().content().readableBytes()
-                    + (next.type().equals(DnsRecordType.SRV) ? SRV_TARGET_AT : 0);
             if (next.address() != null) {
+                int target = targets[i]
+                        - start
+                        - next.raw().content().readableBytes()
+                        + (next.type().equals(DnsRecordType.SRV) ? SRV_TARGET_AT : 0);
                 if (!add(next.address(), target)) {
                     break;
                 }
@@ -106,10 +106,15 @@ public final class DnsResponse extends DefaultDnsRecordEncoder {
                 | (answers < count ? TRUNCATED : 0)
                 | (recursion ? RECURSION_AVAILABLE : 0)
                 | (code & 0xF);
-        out.setShort(start, query.id()).setShort(start + 2, flags);
-        out.setShort(start + 4, query.question().length == 0 ? 0 : 1).setShort(start + 6, answers);
-        out.setShort(start + 8, authority).setShort(start + 10, additional);
+        out.setInt(start, shorts(query.id(), flags));
+        out.setInt(start + 4, shorts(query.question().length == 0 ? 0 : 1, answers));
+        out.setInt(start + 8, shorts(authority, additional));
         return answers < count;
+    }
+
+    /** Joins two fields of 16 bits. Without a JIT compiler, each call of a buffer costs several checks. */
+    private static int shorts(int first, int second) {
+        return (first << 16) | (second & 0xFFFF);
     }
 
     /** Returns the offset of the zone name, which is the end of the name in the question. */
@@ -123,8 +128,7 @@ public final class DnsResponse extends DefaultDnsRecordEncoder {
 
     private boolean add(DnsRecord next, int at) {
         int before = out.writerIndex();
-        ownerAt = at;
-        encode(next.raw());
+        encode(next.raw(), at);
         if (out.writerIndex() > end) {
             out.writerIndex(before);
             return false;
@@ -132,24 +136,20 @@ public final class DnsResponse extends DefaultDnsRecordEncoder {
         return true;
     }
 
-    private void encode(io.netty.handler.codec.dns.DnsRecord next) {
+    /** The owner is a pointer to its name in the message, or the full name if the offset is too large for a pointer. */
+    private void encode(DnsRawRecord next, int ownerAt) {
+        if (ownerAt <= MAX_POINTER) {
+            ByteBuf data = next.content();
+            int length = data.readableBytes();
+            out.writeInt(shorts(POINTER | ownerAt, next.type().intValue()))
+                    .writeLong(((long) next.dnsClass() << 48) | ((next.timeToLive() & 0xFFFFFFFFL) << 16) | length)
+                    .writeBytes(data, data.readerIndex(), length);
+            return;
+        }
         try {
             encodeRecord(next, out);
         } catch (Exception e) {
             throw new IllegalStateException("cannot encode " + next, e);
-        }
-    }
-
-    /**
-     * Writes a pointer to the owner name, which is already in the message. Writes the full name if the offset is too
-     * large for a pointer.
-     */
-    @Override
-    protected void encodeName(String name, ByteBuf buffer) throws Exception {
-        if (ownerAt <= MAX_POINTER) {
-            buffer.writeShort(POINTER | ownerAt);
-        } else {
-            super.encodeName(name, buffer);
         }
     }
 

@@ -42,7 +42,7 @@ public final class HostNames {
         String ascii = toAscii(host);
         if (ascii.isEmpty()
                 || ascii.length() > MAX_HOST_LENGTH + (ascii.endsWith(".") ? 1 : 0)
-                || !ascii.chars().allMatch(HostNames::isHostCharacter)) {
+                || !hasOnlyHostCharacters(ascii)) {
             throw new IllegalArgumentException(what + " '" + host
                     + "' is neither a host name nor an IP address (no scheme, no port, no brackets)");
         }
@@ -54,7 +54,7 @@ public final class HostNames {
     }
 
     private static String toAscii(String host) {
-        if (host.chars().allMatch(c -> c < 128)) {
+        if (hasOnlyHostCharacters(host) || host.chars().allMatch(c -> c < 128)) {
             return host;
         }
         try {
@@ -62,6 +62,16 @@ public final class HostNames {
         } catch (IllegalArgumentException notAName) {
             return "";
         }
+    }
+
+    /** Each copy of an instance checks its addresses, so this allocates nothing. */
+    private static boolean hasOnlyHostCharacters(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (!isHostCharacter(text.charAt(i))) {
+                return false;
+            }
+        }
+        return true;
     }
 
     private static boolean isHostCharacter(int c) {
