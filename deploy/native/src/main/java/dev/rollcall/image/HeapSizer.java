@@ -12,8 +12,8 @@ import org.graalvm.nativeimage.RuntimeOptions;
  * Sizes the heap after each collection: small at rest, and with a young generation that grows under load.
  *
  * <p>The collector's adaptive policy begins with 128 MiB and never shrinks an idle heap. The policy {@code BySpaceAndTime} only
- * follows two options, which can change at any time: it collects when the young generation has {@code MaxNewSize}, and does so
- * completely if the heap has more than {@code MinHeapSize}.
+ * follows two options, which can change as long as nothing calls {@code VMRuntime.initialize}: it collects when the young
+ * generation has {@code MaxNewSize}, and does so completely if the heap has more than {@code MinHeapSize}.
  */
 final class HeapSizer {
     /** The young generation doubles if it fills in less time. */

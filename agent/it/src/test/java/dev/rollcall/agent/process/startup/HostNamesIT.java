@@ -7,6 +7,7 @@ import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.LongTest;
+import dev.rollcall.agent.process.Smoke;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.registry.fixture.Await;
 import java.io.IOException;
@@ -83,6 +84,7 @@ class HostNamesIT {
     }
 
     @Test
+    @Smoke
     void resolvesNamesThatAppearAndChange() throws Exception {
         List<String> members = new ArrayList<>();
         List<String> endpoints = new ArrayList<>();
