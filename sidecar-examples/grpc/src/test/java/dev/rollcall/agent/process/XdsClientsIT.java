@@ -314,6 +314,7 @@ class XdsClientsIT {
     }
 
     @Test
+    @JvmOnly("a log of loaded classes")
     void examplesRunAndOnlyTheyLoadXds() throws Exception {
         Path classes = directory.resolve("classes");
         AgentProcess agent = own(AgentProcess.singleVoter("n1", directory)).withJvm("-Xlog:class+load:file=" + classes);

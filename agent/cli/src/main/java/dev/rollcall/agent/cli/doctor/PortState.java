@@ -47,7 +47,8 @@ record PortState(
             X509Certificate certificate = certificate(socket, endpoint);
             return new PortState(certificate == null ? "it does not use TLS" : null, true, certificate);
         } catch (IOException e) {
-            String message = String.valueOf(e.getMessage());
+            // Newer JDKs append the name of the system call.
+            String message = String.valueOf(e.getMessage()).replace(" (connect failed)", "");
             return new PortState(message.substring(0, 1).toLowerCase(Locale.ROOT) + message.substring(1), true, null);
         }
     }
