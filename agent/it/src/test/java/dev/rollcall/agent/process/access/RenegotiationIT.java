@@ -59,7 +59,7 @@ class RenegotiationIT {
             for (int i = 0; i < handshakes; i++) {
                 socket.startHandshake();
             }
-            socket.getOutputStream().write("GET /version HTTP/1.0\r\n\r\n".getBytes(US_ASCII));
+            socket.getOutputStream().write("GET /version HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(US_ASCII));
             return socket.getInputStream().read() == 'H';
         } catch (IOException refused) {
             return false;

@@ -51,9 +51,10 @@ class MixedRuntimesIT {
             cluster.start();
             assertFalse(isNative(cluster.agent(0)));
             assertTrue(isNative(cluster.agent(1)));
+            String members = String.join(",", cluster.url(0), cluster.url(1), cluster.url(2));
             int writes = 0;
             for (String leader : List.of("n0", "n1")) {
-                command(cluster.url(0), "move-leader", leader);
+                callers.ok(0, "move-leader", leader, "--endpoints=" + members);
                 for (int i = 0; i < cluster.size(); i++) {
                     write(cluster.url(i), writes++);
                 }
