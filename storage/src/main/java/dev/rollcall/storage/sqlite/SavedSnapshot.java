@@ -126,7 +126,7 @@ public final class SavedSnapshot {
         if (etcd != null) {
             return new Summary(etcd.contentHash(), etcd.meta(), etcd.keyRevisions(), stateBytes);
         }
-        Path scratch = Files.createTempDirectory("rollcall-snapshot");
+        Path scratch = PrivateFiles.createTemporaryDirectory("rollcall-snapshot");
         try {
             Path copy = scratch.resolve("state-1.db");
             copyTo(copy);

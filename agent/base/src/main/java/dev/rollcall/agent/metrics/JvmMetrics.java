@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.binder.jvm.ClassLoaderMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
+import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.lang.management.GarbageCollectorMXBean;
@@ -23,16 +24,18 @@ final class JvmMetrics {
         PrometheusMeterRegistry current = registry;
         if (current == null) {
             current = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-            new JvmMemoryMetrics().bindTo(current);
-            new JvmThreadMetrics().bindTo(current);
-            new ClassLoaderMetrics().bindTo(current);
             if (Platform.CURRENT.isJvm()) {
+                new ClassLoaderMetrics().bindTo(current);
                 // Listens to garbage collections until it becomes unreachable.
                 gcMetrics = new JvmGcMetrics();
                 gcMetrics.bindTo(current);
             } else {
+                // This runtime reports no thread in any state.
+                current.config().meterFilter(MeterFilter.denyNameStartsWith("jvm.threads.states"));
                 bindCollectors(current);
             }
+            new JvmMemoryMetrics().bindTo(current);
+            new JvmThreadMetrics().bindTo(current);
             registry = current;
         }
         return current.scrape();

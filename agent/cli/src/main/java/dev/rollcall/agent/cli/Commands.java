@@ -7,6 +7,7 @@ import dev.rollcall.agent.cli.help.CompletionCommand;
 import dev.rollcall.agent.cli.help.Overview;
 import dev.rollcall.agent.cli.help.Suggestions;
 import dev.rollcall.agent.cli.migrate.CopyException;
+import dev.rollcall.net.platform.Platform;
 import dev.rollcall.net.text.PlainText;
 import dev.rollcall.net.text.TextFile;
 import dev.rollcall.registry.model.InvalidServiceException;
@@ -88,7 +89,10 @@ public final class Commands implements CommandRunner {
 
     /** Commands that only some installations have, and how to get them. */
     private static final Map<String, String> OPTIONAL = Map.of(
-            "bench", "copy rollcall-bench.jar of this version into bench/ next to rollcall.jar",
+            "bench",
+                    Platform.CURRENT.isJvm()
+                            ? "copy rollcall-bench.jar of this version into bench/ next to rollcall.jar"
+                            : "run ./rollcall bench in a checkout of the sources, with --rollcall and the path of this executable",
             "demo", "run ./rollcall demo in a checkout of the sources",
             "archive", "it is a command of the launcher script");
 

@@ -24,6 +24,11 @@ public final class PrivateFiles {
 
     private PrivateFiles() {}
 
+    /** Creates a temporary directory. In the native executable, the JDK's default would miss the user's {@code java.io.tmpdir}. */
+    public static Path createTemporaryDirectory(String prefix) throws IOException {
+        return Files.createTempDirectory(Path.of(System.getProperty("java.io.tmpdir")), prefix);
+    }
+
     /** Creates an empty file with mode 0600 and syncs its directory. Does nothing if the file exists. */
     public static void createFile(Path file) throws IOException {
         try {

@@ -68,7 +68,7 @@ public final class OwnAgent implements Registration {
         Path directory;
         try {
             directory = dataDirectory == null
-                    ? Files.createTempDirectory("rollcall-run-")
+                    ? PrivateFiles.createTemporaryDirectory("rollcall-run-")
                     : Files.createDirectories(dataDirectory.toAbsolutePath());
         } catch (IOException e) {
             return CompletableFuture.failedFuture(new UncheckedIOException(

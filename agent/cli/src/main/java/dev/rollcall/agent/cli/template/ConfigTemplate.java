@@ -1,6 +1,8 @@
 package dev.rollcall.agent.cli.template;
 
+import dev.rollcall.net.platform.Platform;
 import dev.rollcall.net.text.TextFile;
+import freemarker.core.Environment;
 import freemarker.core.ParseException;
 import freemarker.core.TemplateClassResolver;
 import freemarker.template.Configuration;
@@ -90,7 +92,7 @@ final class ConfigTemplate {
         };
         LimitedWriter out = new LimitedWriter();
         try {
-            template.process(
+            Environment environment = template.createProcessingEnvironment(
                     Map.of(
                             "service",
                             instances(lists, false),
@@ -99,6 +101,8 @@ final class ConfigTemplate {
                             "services",
                             services),
                     out);
+            environment.process();
+            requireKnown(environment.getLocale());
         } catch (TemplateException e) {
             String blamed = e.getBlamedExpressionString();
             String message = e.getMessageWithoutStackTop().split("\n----|\n==> |\n\nThe blamed", 2)[0];
@@ -111,6 +115,15 @@ final class ConfigTemplate {
             throw new IOException(file + ": a macro or function calls itself without end", e);
         }
         return out.text.toString();
+    }
+
+    /** The native executable would format numbers and dates of other locales wrongly, without an error. */
+    private void requireKnown(Locale locale) throws IOException {
+        if (!Platform.CURRENT.isJvm()
+                && !List.of(Locale.US, Locale.ENGLISH, Locale.ROOT).contains(locale)) {
+            throw new IOException(
+                    file + ": the native executable has only the locale en_US: remove the setting, or use a JVM");
+        }
     }
 
     private static TemplateMethodModelEx instances(Lists lists, boolean resolve) {

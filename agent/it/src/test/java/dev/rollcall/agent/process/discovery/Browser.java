@@ -1,9 +1,11 @@
 package dev.rollcall.agent.process.discovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.TestCluster;
+import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -62,8 +64,13 @@ final class Browser implements AutoCloseable {
     }
 
     /** Clicks an element, which must be visible. */
-    void click(String xpath) throws IOException, InterruptedException {
-        call("POST", element(xpath) + "/click", new JsonObject());
+    void click(String xpath) {
+        Await.until("the element is clicked before the page replaces it", () -> {
+            HttpResponse<String> response = send("POST", element(xpath) + "/click", new JsonObject());
+            boolean replaced = response.body().contains("stale element reference");
+            assertTrue(replaced || response.statusCode() == 200, response::body);
+            return !replaced;
+        });
     }
 
     /** Types into an element. */
@@ -79,12 +86,17 @@ final class Browser implements AutoCloseable {
         return session + "/element/" + found.getString(ELEMENT);
     }
 
-    private Object call(String method, String path, JsonObject body) throws IOException, InterruptedException {
+    private HttpResponse<String> send(String method, String path, JsonObject body)
+            throws IOException, InterruptedException {
         HttpRequest request = HttpRequest.newBuilder(URI.create(url + path))
                 .method(method, HttpRequest.BodyPublishers.ofString(body.encode()))
                 .timeout(Duration.ofSeconds(60))
                 .build();
-        HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
+        return http.send(request, HttpResponse.BodyHandlers.ofString());
+    }
+
+    private Object call(String method, String path, JsonObject body) throws IOException, InterruptedException {
+        HttpResponse<String> response = send(method, path, body);
         assertEquals(200, response.statusCode(), response::body);
         Object value = new JsonObject(response.body()).getValue("value");
         return value == null ? "" : value;

@@ -54,7 +54,7 @@ class MixedRuntimesIT {
             String members = String.join(",", cluster.url(0), cluster.url(1), cluster.url(2));
             int writes = 0;
             for (String leader : List.of("n0", "n1")) {
-                callers.ok(0, "move-leader", leader, "--endpoints=" + members);
+                callers.ok(URI.create(cluster.url(0)).getPort(), "move-leader", leader, "--endpoints=" + members);
                 for (int i = 0; i < cluster.size(); i++) {
                     write(cluster.url(i), writes++);
                 }

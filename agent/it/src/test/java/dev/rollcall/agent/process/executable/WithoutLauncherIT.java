@@ -1,6 +1,7 @@
 package dev.rollcall.agent.process.executable;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.process.AgentMonitor;
@@ -95,6 +96,26 @@ class WithoutLauncherIT {
         assertEquals(
                 option + "\n",
                 shell("rollcall run --service=options --service-port=1 --drain-delay=0 -- /bin/echo " + option));
+    }
+
+    @Test
+    void usesTheChosenTemporaryDirectory() throws Exception {
+        String error = shell(
+                "rollcall snapshot save s.db >/dev/null; ! ROLLCALL_JAVA_OPTS=-Djava.io.tmpdir=missing \"$0\" snapshot status s.db 2>&1");
+        assertTrue(error.contains("missing"), error);
+    }
+
+    @Test
+    void refusesALocaleThatItLacks() throws Exception {
+        String error = shell("echo '<#setting locale=\"de_DE\">${1.5}' >t.ftl; ! rollcall template t.ftl --once 2>&1");
+        assertTrue(error.contains("has only the locale en_US"), error);
+    }
+
+    @Test
+    void leavesOutMetricsThatItCannotMeasure() throws Exception {
+        String page = new AgentMonitor(SharedVoter.port()).get("/metrics").body();
+        assertTrue(page.contains("jvm_threads_live_threads"), page);
+        assertFalse(page.contains("jvm_threads_states") || page.contains("jvm_classes"), page);
     }
 
     @Test
