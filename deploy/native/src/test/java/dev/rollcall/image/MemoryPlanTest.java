@@ -39,7 +39,7 @@ class MemoryPlanTest {
     void refusesInvalidSizes() {
         for (String option : List.of("-Xmx", "-Xmx64", "-Xmx64MB", "-Xmn-1m", "-Xms9999999999999g")) {
             assertTrue(assertThrows(IllegalArgumentException.class, () -> JavaOptions.parse(option))
-                    .getMessage()
+                    .toString()
                     .contains(option));
         }
     }
