@@ -84,6 +84,9 @@ final class InstanceReconciler implements SharedLease.Holder {
         /** The store has this record of an earlier run of the agent, which may have ended with a {@link Handover}. */
         void found(Instance earlier, boolean handedOver);
 
+        /** An external service has no record, which happens when it dies while the store is full. */
+        void foundDeleted();
+
         List<CheckView> checks();
 
         /** Changes the override, and completes when that is saved. */
@@ -469,7 +472,9 @@ final class InstanceReconciler implements SharedLease.Holder {
      */
     private void adjustEpoch(@Nullable Instance stored) {
         epochAdjusted = true;
-        if (stored != null && isExternal() && owns(stored)) {
+        if (stored == null && isExternal()) {
+            desired.foundDeleted();
+        } else if (stored != null && isExternal() && owns(stored)) {
             desired.found(stored, false);
         } else if (stored != null && !isExternal()) {
             if (agent.id().equals(stored.agent().id())) {

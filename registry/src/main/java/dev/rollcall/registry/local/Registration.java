@@ -492,6 +492,12 @@ final class Registration implements InstanceReconciler.Desired {
     }
 
     @Override
+    public void foundDeleted() {
+        checks.endStart();
+        statusChanged();
+    }
+
+    @Override
     public void applied(Instance instance, long revision) {
         if (instance.status() == Status.DRAINING) {
             modes.drainRecorded(revision);

@@ -360,6 +360,21 @@ class ExternalServicesTest {
     }
 
     @Test
+    void instanceThatWasDeletedAsDeadReturnsAsCriticalUnderAnotherChecker() throws IOException {
+        Agent first = elect("first");
+        register(first, tagged("db", "d1", 0));
+        probesFind(Outcome.PASS);
+        cluster.store.full(true);
+        probesFind(Outcome.FAIL);
+        first.pause();
+        cluster.store.full(false);
+
+        elect("second");
+        probesFind(Outcome.FAIL);
+        assertEquals(Status.CRITICAL, status());
+    }
+
+    @Test
     void deregistrationWorksOnAFullStore() throws IOException {
         Agent agent = cluster.start("any");
         register(agent, tagged("db", "d1", 0));

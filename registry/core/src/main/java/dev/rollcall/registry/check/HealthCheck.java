@@ -222,6 +222,15 @@ final class HealthCheck {
         }
     }
 
+    /** Makes a probed check critical with its first failure, also one that has happened already. */
+    void endStart() {
+        if (source instanceof ProbeSchedule) {
+            resumed = true;
+            state = state.with(Status.STARTING);
+            state = last == null ? state : stateAfter(last.outcome());
+        }
+    }
+
     private void expireIfTtlHasEnded() {
         if (source instanceof ReportTimer timer
                 && timer.remainingMs() <= 0

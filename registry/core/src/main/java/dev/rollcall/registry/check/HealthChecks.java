@@ -211,6 +211,12 @@ public final class HealthChecks {
         }
     }
 
+    /** Lets the first result of each probe decide, for an instance that is not new but whose last status is unknown. */
+    @API(status = API.Status.INTERNAL)
+    public void endStart() {
+        checks.forEach(HealthCheck::endStart);
+    }
+
     /**
      * Returns after which time the instance has to be deregistered because of checks that are critical, or that have not
      * passed since the start; null if there is none.
