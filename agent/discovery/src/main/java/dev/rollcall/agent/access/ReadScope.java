@@ -2,6 +2,7 @@ package dev.rollcall.agent.access;
 
 import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.http.request.ApiRequest;
+import dev.rollcall.registry.model.Target;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Objects;
@@ -55,6 +56,19 @@ public final class ReadScope {
     /** Fails unless the request may read a service. */
     public Future<Void> require(String service) {
         return read(service, Future::succeededFuture);
+    }
+
+    /** Returns the {@link Target#candidates} that the request may read. Without any, it fails for the one with the shortest name. */
+    public Future<List<Target>> readable(List<Target> candidates) {
+        if (isOpen()) {
+            return Future.succeededFuture(candidates);
+        }
+        Target last = candidates.get(candidates.size() - 1);
+        Supplier<Future<List<Target>>> lastAlone = () -> require(last.service()).map(List.of(last));
+        return candidates.size() == 1
+                ? lastAlone.get()
+                : filter(candidates, Target::service)
+                        .compose(some -> some.isEmpty() ? lastAlone.get() : Future.succeededFuture(some));
     }
 
     public Future<Boolean> allows(String service) {

@@ -3,10 +3,12 @@ package dev.rollcall.registry.table;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import io.vertx.core.Future;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +32,10 @@ public final class InstancePages {
     private final Predicate<String> candidates;
     private String from = InstanceRecord.INSTANCES;
     private long revision;
+
+    /** The rules that apply to the next page: those of the last service that had any. */
+    private Map<String, ServiceRules> lastRules = Map.of();
+
     private boolean more = true;
 
     InstancePages(EventLoopExecutor loop, KeyValue store, Predicate<String> candidates) {
@@ -62,7 +68,14 @@ public final class InstancePages {
 
     private List<ServiceView> views(List<Pair> pairs) {
         Map<String, List<Instance>> services = new LinkedHashMap<>();
+        Map<String, ServiceRules> rules = new HashMap<>(lastRules);
         for (Pair pair : pairs) {
+            String ruled = ServiceRules.serviceOf(pair.key());
+            if (ruled != null) {
+                lastRules = Map.of(ruled, ServiceRules.decode(pair.value()));
+                rules.putAll(lastRules);
+                continue;
+            }
             Instance instance =
                     candidates.test(pair.value()) ? InstanceRecord.decodeOrNull(pair.key(), pair.value()) : null;
             if (instance != null) {
@@ -71,7 +84,11 @@ public final class InstancePages {
             }
         }
         return services.entrySet().stream()
-                .map(service -> ServiceView.of(service.getKey(), revision, service.getValue()))
+                .map(service -> ServiceView.of(
+                        service.getKey(),
+                        revision,
+                        service.getValue(),
+                        rules.getOrDefault(service.getKey(), ServiceRules.NONE)))
                 .toList();
     }
 }

@@ -4,6 +4,7 @@ import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +49,22 @@ final class RecordReader {
                     message.length() > MAX_MESSAGE ? message.substring(0, MAX_MESSAGE) + "..." : message);
             return null;
         }
+    }
+
+    ServiceRules decodeRules(String service, Pair pair) {
+        ServiceRules rules = ServiceRules.decode(pair.value());
+        if (!rules.problem().isEmpty()) {
+            ignoreRules(service, rules.problem());
+        }
+        return rules;
+    }
+
+    void ignoreRules(String service, String reason) {
+        ignored.incrementAndGet();
+        LOG.warn(
+                "endpoint table: ignoring the rules of {}: {}; replace or end them with 'rollcall split'",
+                service,
+                reason);
     }
 
     long ignored() {

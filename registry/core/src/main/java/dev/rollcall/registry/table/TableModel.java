@@ -4,6 +4,7 @@ import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.registry.model.BudgetShares;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.table.RecordReader.InstanceName;
@@ -46,6 +47,7 @@ final class TableModel {
     private TableSpace space = new TableSpace();
     private volatile long maxBytes = HeapShares.ofThisProcess().libraryTableBytes();
     private volatile long bytes;
+    private TableRules rules = new TableRules(maxBytes, records);
     private Consumer<List<Change>> onApplied = changes -> {};
     private volatile long ordinaryBytes;
     private volatile int ordinaryInstances;
@@ -78,6 +80,7 @@ final class TableModel {
 
     void setMaxBytes(long limit) {
         maxBytes = limit;
+        rules = new TableRules(limit, records);
     }
 
     /** Returns the memory of stored and lost instances. Thread-safe. */
@@ -178,6 +181,7 @@ final class TableModel {
         private final long knownRevision = snapshot.revision();
 
         private final long knownGeneration = views.generation();
+        private final TableRules listedRules = new TableRules(maxBytes, records);
         private TableSpace listedSpace = new TableSpace();
         private long changedBytes;
         private boolean cancelled;
@@ -230,6 +234,8 @@ final class TableModel {
                 if (known && pair.modRevision() > snapshot.revision()) {
                     otherKeys.add(pair.key());
                 }
+            } else if (ServiceRules.serviceOf(pair.key()) != null) {
+                listedRules.put(name.service(), records.decodeRules(name.service(), pair));
             } else if (add(records.decode(pair), LossTracker.canBeLost(pair)) || views.has(name.service())) {
                 indexes.merge(name.service(), pair.modRevision(), Math::max);
             }
@@ -311,6 +317,8 @@ final class TableModel {
         space = load.listedSpace;
         Set<String> names = new HashSet<>(views.names());
         names.addAll(load.listed.keySet());
+        rules = load.listedRules;
+        names.addAll(rules.services());
         trackLosses(load, wasConfirmed);
         long minIndex = nextIndex();
         if (revision < snapshot.revision()) {
@@ -334,7 +342,7 @@ final class TableModel {
         if (!load.stale && revision < load.knownRevision && views.generation() == load.knownGeneration) {
             Collection<ServiceView> others = views.all();
             reset(revision);
-            others.forEach(view -> views.put(ServiceView.of(view.name(), revision, view.instances())));
+            others.forEach(view -> views.put(ServiceView.of(view.name(), revision, view.instances(), view.rules())));
             publish(revision);
         }
         boolean known = views.has(name);
@@ -349,6 +357,7 @@ final class TableModel {
             }
         }
         space.listed(name, load.listedSpace, storedLimit());
+        setRules(name, load.listedRules.of(name), touched);
         listed.values().forEach(one -> register(space.share(one), !load.neverLost.contains(one), touched));
         losses.decide(service -> instances);
         addProtectionChanges(touched);
@@ -393,6 +402,7 @@ final class TableModel {
             removed(last, false);
         }
         protection.forget(name);
+        rules.put(name, ServiceRules.NONE);
         losses.withSuspects(name, instances);
         views.evict(name);
     }
@@ -441,6 +451,14 @@ final class TableModel {
                 }
                 continue;
             }
+            if (ServiceRules.serviceOf(pair.key()) != null) {
+                indexes.merge(name.service(), pair.modRevision(), Math::max);
+                setRules(
+                        name.service(),
+                        change.deleted() ? ServiceRules.NONE : records.decodeRules(name.service(), pair),
+                        touched);
+                continue;
+            }
             Instance instance = change.deleted() ? null : records.decode(pair);
             if (name.isLegal()) {
                 indexes.merge(name.service(), pair.modRevision(), Math::max);
@@ -451,6 +469,11 @@ final class TableModel {
         addProtectionChanges(touched);
         onApplied.accept(changes);
         return update(revision, touched, indexes);
+    }
+
+    private void setRules(String service, ServiceRules changed, Map<String, SortedMap<String, Instance>> touched) {
+        touched.computeIfAbsent(service, this::storedInstances);
+        rules.put(service, changed).forEach(evicted -> touched.computeIfAbsent(evicted, this::storedInstances));
     }
 
     /** @param instance null for a deletion or an invalid record */
@@ -515,7 +538,10 @@ final class TableModel {
             long revision, Map<String, SortedMap<String, Instance>> touched, Map<String, Long> indexes) {
         long minIndex = nextIndex();
         touched.forEach((name, instances) -> views.put(ServiceView.of(
-                name, Math.max(indexes.getOrDefault(name, 0L), minIndex), losses.withSuspects(name, instances))));
+                name,
+                Math.max(indexes.getOrDefault(name, 0L), minIndex),
+                losses.withSuspects(name, instances),
+                rules.of(name))));
         publish(Math.max(revision, views.holdsAll() ? 0 : snapshot.revision()));
         return touched.keySet();
     }
@@ -538,7 +564,8 @@ final class TableModel {
         ServiceView before = snapshot.view(name);
         boolean known = views.has(name);
         long newIndex = Math.max(lastWrite, known ? before.index() : 0);
-        boolean sameContent = before.instances().equals(instances);
+        boolean sameContent =
+                before.instances().equals(instances) && before.rules().equals(rules.of(name));
         if (known && !sameContent && newIndex == before.index()) {
             // An instance was deleted while the watch was down. The revision of the deletion is unknown, but it is not
             // higher than that of this list.
@@ -547,7 +574,7 @@ final class TableModel {
         if (known ? !sameContent : !instances.isEmpty()) {
             newIndex = Math.max(newIndex, minIndex);
         }
-        views.put(ServiceView.of(name, newIndex, instances));
+        views.put(ServiceView.of(name, newIndex, instances, rules.of(name)));
         return !sameContent || newIndex != before.index();
     }
 

@@ -104,6 +104,16 @@ public record Instance(
         return details.attributes().id().isEmpty() ? id : details.attributes().id();
     }
 
+    /** Returns the ports that have names, which are in lower case. {@link #port} is the default. */
+    public Map<String, Integer> ports() {
+        return details.attributes().ports();
+    }
+
+    /** Whether the instance has a tag. As in DNS, upper and lower case are the same. */
+    public boolean hasTag(String tag) {
+        return tags.stream().anyMatch(tag::equalsIgnoreCase);
+    }
+
     /** Returns the instance with other details. */
     public Instance withDetails(InstanceDetails newDetails) {
         return new Instance(

@@ -2,6 +2,7 @@ package dev.rollcall.registry.model;
 
 import dev.rollcall.net.text.Labels;
 import java.util.List;
+import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
@@ -14,25 +15,35 @@ import org.jspecify.annotations.Nullable;
  * @param weights null if the weight does not depend on the status
  * @param addressInherited whether the address is that of the host and follows it, because the registration has given none
  * @param consulExtension a JSON object that only the adapter for Consul's API reads; empty for none
+ * @param ports by their names in lower case
  */
 public record ServiceAttributes(
-        String name, String id, @Nullable StatusWeights weights, boolean addressInherited, String consulExtension) {
-    public static final ServiceAttributes NONE = new ServiceAttributes("", "", null, false, "");
+        String name,
+        String id,
+        @Nullable StatusWeights weights,
+        boolean addressInherited,
+        String consulExtension,
+        Map<String, Integer> ports) {
+    public static final ServiceAttributes NONE = new ServiceAttributes("", "", null, false, "", Map.of());
 
     public ServiceAttributes withNames(String newName, String newId) {
-        return new ServiceAttributes(newName, newId, weights, addressInherited, consulExtension);
+        return new ServiceAttributes(newName, newId, weights, addressInherited, consulExtension, ports);
     }
 
     public ServiceAttributes withWeights(@Nullable StatusWeights newWeights) {
-        return new ServiceAttributes(name, id, newWeights, addressInherited, consulExtension);
+        return new ServiceAttributes(name, id, newWeights, addressInherited, consulExtension, ports);
     }
 
     public ServiceAttributes withAddressInherited(boolean inherited) {
-        return new ServiceAttributes(name, id, weights, inherited, consulExtension);
+        return new ServiceAttributes(name, id, weights, inherited, consulExtension, ports);
     }
 
     public ServiceAttributes withConsulExtension(String json) {
-        return new ServiceAttributes(name, id, weights, addressInherited, json);
+        return new ServiceAttributes(name, id, weights, addressInherited, json, ports);
+    }
+
+    public ServiceAttributes withPorts(Map<String, Integer> newPorts) {
+        return new ServiceAttributes(name, id, weights, addressInherited, consulExtension, newPorts);
     }
 
     /** Returns all texts, for limits and estimates of memory. */
@@ -47,7 +58,12 @@ public record ServiceAttributes(
         return equals(NONE)
                 ? NONE
                 : new ServiceAttributes(
-                        change.apply(name), change.apply(id), weights, addressInherited, change.apply(consulExtension));
+                        change.apply(name),
+                        change.apply(id),
+                        weights,
+                        addressInherited,
+                        change.apply(consulExtension),
+                        ports);
     }
 
     /** Drops the name unless the label derives from it. Only the key of a record is proof of its service. */

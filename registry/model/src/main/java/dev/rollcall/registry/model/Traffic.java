@@ -1,10 +1,69 @@
 package dev.rollcall.registry.model;
 
 import io.netty.util.NetUtil;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.DoubleSummaryStatistics;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
 
 /** Decides which instances get traffic, and how much. Every API shows this result, and none changes it. */
 final class Traffic {
+    /** The sum of the weights under a split, so that a weight of 1,000 reads as 10 %. */
+    private static final int SPLIT_TOTAL = 10_000;
+
     private Traffic() {}
+
+    /**
+     * Returns the instances that get traffic, with the weights that give each part of a split its share. Parts without endpoints
+     * do not count. If only parts with 0 % have endpoints, those get the traffic, because requests would fail otherwise.
+     */
+    static List<Instance> endpoints(List<Instance> instances, Split split) {
+        List<Instance> healthy = instances.stream().filter(Instance::isEndpoint).toList();
+        if (split.isEmpty()) {
+            return healthy;
+        }
+        List<Instance> used = healthy.stream()
+                .filter(one -> split.percentOf(split.partOf(one)) > 0)
+                .toList();
+        Map<String, Long> partWeights =
+                used.stream().collect(Collectors.groupingBy(split::partOf, Collectors.summingLong(Traffic::weightOf)));
+        if (partWeights.size() < 2) {
+            return used.isEmpty() ? healthy : used;
+        }
+        double percents =
+                partWeights.keySet().stream().mapToInt(split::percentOf).sum();
+        double[] shares = new double[used.size()];
+        for (int i = 0; i < shares.length; i++) {
+            String part = split.partOf(used.get(i));
+            shares[i] = split.percentOf(part)
+                    / percents
+                    * weightOf(used.get(i))
+                    / Objects.requireNonNull(partWeights.get(part));
+        }
+        return weighted(used, shares);
+    }
+
+    /** The total grows until rounding changes the smallest weight by half a percent, or the largest one reaches its limit. */
+    private static List<Instance> weighted(List<Instance> endpoints, double[] shares) {
+        DoubleSummaryStatistics range = Arrays.stream(shares).summaryStatistics();
+        double total = Math.min(Math.max(SPLIT_TOTAL, 100 / range.getMin()), ServiceLimits.MAX_WEIGHT / range.getMax());
+        List<Instance> weighted = new ArrayList<>(shares.length);
+        for (int i = 0; i < shares.length; i++) {
+            InstanceDetails details = endpoints.get(i).details();
+            ServiceAttributes attributes = details.attributes();
+            weighted.add(endpoints.get(i).toBuilder()
+                    .weight((int) Math.max(1, Math.round(shares[i] * total)))
+                    .details(
+                            attributes.weights() == null
+                                    ? details
+                                    : details.withAttributes(attributes.withWeights(null)))
+                    .build());
+        }
+        return List.copyOf(weighted);
+    }
 
     /** Returns the share of an instance relative to the others of its service, up to 65535; 0 if it is no endpoint. */
     static int weightOf(Instance instance) {

@@ -1,0 +1,225 @@
+package dev.rollcall.registry.table;
+
+import dev.rollcall.net.heap.HeapShares;
+import dev.rollcall.registry.model.Footprint;
+import dev.rollcall.registry.model.Target;
+import io.vertx.core.Future;
+import java.lang.ref.WeakReference;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.apiguardian.api.API;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Looks up and follows {@link Target}s. Each method takes the {@link Target#candidates} of a text that the caller may read. The
+ * first one whose service has instances applies, so a registered name keeps its meaning. Thread-safe.
+ */
+@API(status = API.Status.INTERNAL)
+public final class Targets {
+    /** All APIs share the subsets and their limit. */
+    public static final Targets OF_PROCESS =
+            new Targets(Math.max(2 << 20, HeapShares.ofThisProcess().libraryTableBytes() / 8));
+
+    private static final int TARGET_BYTES = 600;
+
+    /** An instance is copied for another port, and again for another weight. */
+    private static final int INSTANCE_BYTES = 140;
+
+    private final long maxBytes;
+    private final Map<Target, Subset> subsets = new HashMap<>();
+    private long bytes;
+
+    Targets(long maxBytes) {
+        this.maxBytes = maxBytes;
+    }
+
+    /** The candidate that applies, with all instances of its service. */
+    public record Resolved(Target target, Lookup.Found whole) {
+        /** Computes the subset. */
+        public ServiceView view() {
+            return whole.view().select(target);
+        }
+    }
+
+    /** Like {@link EndpointListener}, with the candidate that applies. */
+    public interface Listener {
+        void changed(Target target, ServiceView view, boolean reset);
+    }
+
+    /** The subsets that are followed have reached their limit. */
+    public static final class LimitException extends RuntimeException {
+        LimitException(long maxBytes) {
+            super(
+                    "this agent follows too many distinct targets (limit " + maxBytes
+                            + " bytes): close some, or use another agent",
+                    null,
+                    false,
+                    false);
+        }
+    }
+
+    /**
+     * Returns the candidate that applies; the first one if none has instances. A name that cannot be loaded does not hide a
+     * service that is in memory.
+     *
+     * @param find {@link Lookup#find} or {@link Lookup#inspect}
+     */
+    public static Future<Resolved> find(List<Target> candidates, Function<String, Future<Lookup.Found>> find) {
+        Future<Resolved> first =
+                find.apply(candidates.get(0).service()).map(found -> new Resolved(candidates.get(0), found));
+        if (candidates.size() == 1) {
+            return first;
+        }
+        return first.transform(result ->
+                result.succeeded() && exists(result.result().whole())
+                        ? first
+                        : find(candidates.subList(1, candidates.size()), find)
+                                .compose(later -> exists(later.whole()) ? Future.succeededFuture(later) : first));
+    }
+
+    private static boolean exists(Lookup.Found found) {
+        return !found.view().instances().isEmpty() || found.incomplete();
+    }
+
+    /**
+     * Subscribes to a target. A change outside its subset does not reach the listener. Call it on an event loop.
+     *
+     * @param subscribe {@link Lookup#subscribe} or {@link Lookup#observe}
+     * @throws LimitException if it has a subset that is not followed yet, and no memory is left for that
+     */
+    public Subscription subscribe(
+            List<Target> candidates, BiFunction<String, EndpointListener, Subscription> subscribe, Listener listener) {
+        Target first = candidates.get(0);
+        if (candidates.size() == 1 && first.isWhole()) {
+            return subscribe.apply(first.service(), (view, reset) -> listener.changed(first, view, reset));
+        }
+        Follower follower = new Follower(acquire(candidates), listener);
+        candidates.stream()
+                .map(Target::service)
+                .distinct()
+                .forEach(service -> follower.subscriptions.add(subscribe.apply(service, follower)));
+        return follower;
+    }
+
+    /** Returns the estimated memory of the targets that are followed. */
+    public synchronized long bytes() {
+        return bytes;
+    }
+
+    private synchronized List<Subset> acquire(List<Target> candidates) {
+        if (bytes >= maxBytes && !subsets.keySet().containsAll(candidates)) {
+            throw new LimitException(maxBytes);
+        }
+        List<Subset> acquired = new ArrayList<>();
+        for (Target target : candidates) {
+            Subset subset = subsets.computeIfAbsent(target, Subset::new);
+            subset.users++;
+            acquired.add(subset);
+        }
+        return acquired;
+    }
+
+    private synchronized void release(Subset subset) {
+        if (--subset.users == 0) {
+            subsets.remove(subset.target);
+            bytes -= subset.size;
+        }
+    }
+
+    /** Selects once for all subscribers of a target, so that they also share the encoded result. */
+    private synchronized ServiceView select(Subset subset, ServiceView whole) {
+        if (subset.selected == null || !subset.source.refersTo(whole)) {
+            subset.source = new WeakReference<>(whole);
+            subset.selected = whole.select(subset.target);
+            subset.resize(
+                    subset.target.isWhole() ? 0 : subset.selected.instances().size());
+        }
+        return subset.selected;
+    }
+
+    /** Guarded by the lock of the enclosing object. */
+    private final class Subset {
+        final Target target;
+        WeakReference<ServiceView> source = new WeakReference<>(null);
+
+        @Nullable
+        ServiceView selected;
+
+        int users;
+        long size;
+
+        Subset(Target target) {
+            this.target = target;
+            resize(0);
+        }
+
+        void resize(int instances) {
+            bytes -= size;
+            size = TARGET_BYTES + Footprint.of(target.toString()) + (long) INSTANCE_BYTES * instances;
+            bytes += size;
+        }
+    }
+
+    /** One subscriber with the services of its candidates. Confined to the event loop that has subscribed. */
+    private final class Follower implements EndpointListener, Subscription {
+        final List<Subscription> subscriptions = new ArrayList<>();
+        private final Map<String, ServiceView> services = new HashMap<>();
+        private final List<Subset> candidates;
+        private final Listener listener;
+        private Subset chosen;
+        private @Nullable ServiceView last;
+
+        Follower(List<Subset> candidates, Listener listener) {
+            this.candidates = candidates;
+            this.listener = listener;
+            this.chosen = candidates.get(0);
+        }
+
+        @Override
+        public void changed(ServiceView whole, boolean reset) {
+            services.put(whole.name(), whole);
+            Subset next = choose();
+            if (next == null) {
+                return;
+            }
+            ServiceView view = select(next, Objects.requireNonNull(services.get(next.target.service())));
+            ServiceView before = last;
+            boolean restarts =
+                    before == null || next != chosen || (reset && whole.name().equals(view.name()));
+            chosen = next;
+            last = view;
+            if (restarts || !looksAlike(Objects.requireNonNull(before), view)) {
+                listener.changed(next.target, view, restarts);
+            }
+        }
+
+        private static boolean looksAlike(ServiceView one, ServiceView other) {
+            return one.instances().equals(other.instances())
+                    && one.endpoints().equals(other.endpoints())
+                    && one.rules().equals(other.rules());
+        }
+
+        /** Returns null until the deciding lists have arrived. Without any instances, the last choice stays. */
+        private @Nullable Subset choose() {
+            for (Subset candidate : candidates) {
+                ServiceView view = services.get(candidate.target.service());
+                if (view == null || !view.instances().isEmpty()) {
+                    return view == null ? null : candidate;
+                }
+            }
+            return chosen;
+        }
+
+        @Override
+        public void close() {
+            subscriptions.forEach(Subscription::close);
+            candidates.forEach(Targets.this::release);
+            candidates.clear();
+        }
+    }
+}

@@ -1,0 +1,69 @@
+package dev.rollcall.registry.model;
+
+import io.vertx.core.json.JsonObject;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What operators have decided about the traffic of one service. Its key lies among those of the instances, so it has their
+ * permission and arrives through their watch. Later versions add components, so start from {@link #NONE}.
+ *
+ * @param user the user of the last change; empty without authentication
+ * @param problem why the stored rules are ignored; empty if they apply
+ */
+public record ServiceRules(Split split, String user, String problem) {
+    public static final ServiceRules NONE = new ServiceRules(Split.NONE, "", "");
+
+    /** Takes the place of the id in the key. No instance has this id, and it sorts before all of them. */
+    private static final String ID = ".rules";
+
+    private static final int MAX_CHARACTERS = 32 << 10;
+    private static final int OBJECT_BYTES = 300;
+    private static final int PART_BYTES = 100;
+
+    public static String key(String service) {
+        return InstanceRecord.instanceKey(service, ID);
+    }
+
+    /** Returns the service whose rules a key holds; null for any other key. */
+    public static @Nullable String serviceOf(String key) {
+        int start = InstanceRecord.INSTANCES.length();
+        int end = key.length() - ID.length() - 1;
+        boolean matches = end > start && key.endsWith("/" + ID) && key.startsWith(InstanceRecord.INSTANCES);
+        return matches && DnsLabel.isLegal(key.substring(start, end)) ? key.substring(start, end) : null;
+    }
+
+    /** Reads a stored value. Any client can write it, so an invalid one gives rules without effect, and with a {@link #problem}. */
+    public static ServiceRules decode(String value) {
+        try {
+            if (value.length() > MAX_CHARACTERS) {
+                throw new InvalidServiceException("the record has more than " + MAX_CHARACTERS + " characters");
+            }
+            JsonReader json = new JsonReader(JsonReader.parseObject("the record", value)).require("split");
+            return NONE.withSplit(Split.decode(json.object("split")), json.text("user"));
+        } catch (InvalidServiceException invalid) {
+            return new ServiceRules(Split.NONE, "", String.valueOf(invalid.getMessage()));
+        }
+    }
+
+    public JsonObject encode() {
+        JsonObject json = JsonObject.of("split", split.encode());
+        return user.isEmpty() ? json : json.put("user", user);
+    }
+
+    public ServiceRules withSplit(Split newSplit, String byUser) {
+        return new ServiceRules(newSplit, byUser, "");
+    }
+
+    /** Returns the instances that get traffic, in their order. {@link Instance#effectiveWeight} of each includes the split. */
+    public List<Instance> endpointsOf(List<Instance> instances) {
+        return Traffic.endpoints(instances, split);
+    }
+
+    /** Returns an estimate of the memory in a table. */
+    public long heapBytes() {
+        return OBJECT_BYTES
+                + (long) PART_BYTES * split.percents().size()
+                + Footprint.of(split.toString(), user, problem);
+    }
+}

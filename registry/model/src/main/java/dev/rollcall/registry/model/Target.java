@@ -1,0 +1,175 @@
+package dev.rollcall.registry.model;
+
+import dev.rollcall.net.text.Labels;
+import io.netty.handler.codec.http.QueryStringDecoder;
+import io.netty.handler.codec.http.QueryStringEncoder;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apiguardian.api.API;
+
+/**
+ * What a client asks for: a service, and optionally a subset of its instances and the name of a port.
+ *
+ * <p>Its text is {@code [TAG.]...SERVICE[:PORT][?tag=..&zone=..&meta=KEY=VALUE&port=..]}. A registered name can look the same, so
+ * a text has several {@link #candidates}.
+ *
+ * @param service the label
+ * @param tags an instance needs all of them
+ * @param zones an instance has to be in one of them, if there are any
+ * @param meta an instance needs all of them: {@code KEY=VALUE}, or a key with any value
+ * @param port the name of a port; empty for the default port
+ */
+@API(status = API.Status.INTERNAL)
+public record Target(String service, List<String> tags, List<String> zones, List<String> meta, String port) {
+    public static final List<String> PARAMETERS = List.of("tag", "zone", "meta", "port");
+
+    /** Each tag in front of a name is one more service to look up. */
+    private static final int MAX_LEADING_TAGS = 4;
+
+    private static final int MAX_CONDITIONS = 64;
+    private static final Pattern QUERY = Pattern.compile("\\?\\w+=");
+    private static final Pattern PORT = Pattern.compile(":([A-Za-z][\\w-]*)$");
+
+    public Target {
+        if (tags.size() + zones.size() + meta.size() > MAX_CONDITIONS) {
+            throw new InvalidServiceException(
+                    "too many conditions: select by at most " + MAX_CONDITIONS + " tags, zones and metadata");
+        }
+        tags = List.copyOf(tags);
+        zones = List.copyOf(zones);
+        meta = List.copyOf(meta);
+        port = port.toLowerCase(Locale.ROOT);
+    }
+
+    /** Returns the target for all instances of a service, by its registered name or its label. */
+    public static Target of(String name) {
+        return new Target(Labels.of(name), List.of(), List.of(), List.of(), "");
+    }
+
+    /**
+     * Returns the meanings of a text, with the longest name first. The first one whose service has instances applies.
+     *
+     * @throws InvalidServiceException if its parameters are invalid
+     */
+    public static List<Target> candidates(String text) {
+        Target literal = of(text);
+        if (literal.service.equals(text)) {
+            return List.of(literal);
+        }
+        Matcher query = QUERY.matcher(text);
+        List<Target> candidates = new ArrayList<>(List.of(literal));
+        if (query.find()) {
+            Map<String, List<String>> parameters = parameters(text.substring(query.start()));
+            candidates(text.substring(0, query.start()))
+                    .forEach(one -> candidates.add(one.with(name -> parameters.getOrDefault(name, List.of()))));
+            return List.copyOf(candidates);
+        }
+        Matcher port = PORT.matcher(text);
+        addTagged(candidates, text, "", 1);
+        if (port.find() && port.start() > 0) {
+            addTagged(candidates, text.substring(0, port.start()), port.group(1), 0);
+        }
+        return List.copyOf(candidates);
+    }
+
+    private static void addTagged(List<Target> candidates, String name, String port, int minTags) {
+        List<String> parts = List.of(name.split("\\.", MAX_LEADING_TAGS + 1));
+        for (int tags = minTags; tags < parts.size() && !parts.contains(""); tags++) {
+            String service = Labels.of(String.join(".", parts.subList(tags, parts.size())));
+            candidates.add(new Target(service, parts.subList(0, tags), List.of(), List.of(), port));
+        }
+    }
+
+    private static Map<String, List<String>> parameters(String query) {
+        Map<String, List<String>> parameters;
+        try {
+            parameters = new QueryStringDecoder(query).parameters();
+        } catch (IllegalArgumentException malformed) {
+            throw new InvalidServiceException("the target has an invalid escape sequence: write % as %25");
+        }
+        new JsonReader(new JsonObject(new HashMap<>(parameters))).allowOnly(PARAMETERS);
+        return parameters;
+    }
+
+    /**
+     * Adds conditions.
+     *
+     * @param values returns the values of each of the {@link #PARAMETERS}
+     * @throws InvalidServiceException if there are too many, or two ports
+     */
+    public Target with(Function<String, List<String>> values) {
+        String chosen = port;
+        for (String name : values.apply("port")) {
+            if (!chosen.isEmpty() && !chosen.equalsIgnoreCase(name)) {
+                throw new InvalidServiceException("the target names two ports: choose one");
+            }
+            chosen = name;
+        }
+        return new Target(
+                service,
+                both(tags, values.apply("tag")),
+                both(zones, values.apply("zone")),
+                both(meta, values.apply("meta")),
+                chosen);
+    }
+
+    private static List<String> both(List<String> first, List<String> second) {
+        return first.isEmpty()
+                ? second
+                : Stream.concat(first.stream(), second.stream()).toList();
+    }
+
+    /** Whether it stands for all instances, at their default port. */
+    public boolean isWhole() {
+        return tags.isEmpty() && zones.isEmpty() && meta.isEmpty() && port.isEmpty();
+    }
+
+    /** Returns the matching instances in any status, each with the chosen port as its {@link Instance#port}. */
+    public List<Instance> select(List<Instance> instances) {
+        return instances.stream().filter(this::matches).map(this::atPort).toList();
+    }
+
+    private boolean matches(Instance instance) {
+        return tags.stream().allMatch(instance::hasTag)
+                && (zones.isEmpty() || zones.contains(instance.zone()))
+                && meta.stream().allMatch(pair -> hasMeta(instance, pair))
+                && (port.isEmpty() || instance.ports().containsKey(port));
+    }
+
+    private static boolean hasMeta(Instance instance, String pair) {
+        String[] parts = pair.split("=", 2);
+        String value = instance.meta().get(parts[0]);
+        return value != null && (parts.length == 1 || value.equals(parts[1]));
+    }
+
+    private Instance atPort(Instance instance) {
+        Integer number = instance.ports().get(port);
+        return number == null
+                ? instance
+                : instance.toBuilder().address(instance.address(), number).build();
+    }
+
+    /** Returns the label with all conditions as parameters. Different targets have different texts. */
+    @Override
+    public String toString() {
+        if (isWhole()) {
+            return service;
+        }
+        QueryStringEncoder text = new QueryStringEncoder(service);
+        tags.forEach(tag -> text.addParam("tag", tag));
+        zones.forEach(zone -> text.addParam("zone", zone));
+        meta.forEach(pair -> text.addParam("meta", pair));
+        if (!port.isEmpty()) {
+            text.addParam("port", port);
+        }
+        return text.toString();
+    }
+}
