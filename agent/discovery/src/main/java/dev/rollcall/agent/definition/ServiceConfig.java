@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** Parses an entry of the services file, which is also the body of a registration. Errors name line and column. */
 public final class ServiceConfig {
     private static final List<String> SERVICE_KEYS =
-            List.of("name", "id", "address", "port", "zone", "weight", "tags", "meta", "ttl", "checks");
+            List.of("name", "id", "address", "port", "ports", "zone", "weight", "tags", "meta", "ttl", "checks");
 
     private final boolean mayReadFiles;
     private final Consumer<String> warnings;
@@ -67,11 +67,13 @@ public final class ServiceConfig {
 
     private ServiceDefinition service(YamlNode.Mapping mapping, String name, @Nullable String id)
             throws ConfigException {
-        YamlNode.Entry port = required(mapping, "port");
+        YamlNode.Entry ports = mapping.entries().get("ports");
+        if (ports == null || ports.value().asMapping("ports").entries().isEmpty()) {
+            required(mapping, "port");
+        }
         try {
             ServiceDefinition.Builder service =
                     ServiceDefinition.registeredAs(name).registeredId(id);
-            service.port(port.read(text -> (int) Values.number(text, 1, 65_535)));
             for (YamlNode.Entry entry : mapping.entries().values()) {
                 apply(service, entry);
             }
@@ -83,8 +85,15 @@ public final class ServiceConfig {
 
     private void apply(ServiceDefinition.Builder service, YamlNode.Entry entry) throws ConfigException {
         switch (entry.key()) {
-            case "name", "port" -> {
-                // Already read: the builder needs them.
+            case "name" -> {
+                // Already read: the builder needs it.
+            }
+            case "port" -> service.port(port(entry));
+            case "ports" -> {
+                for (YamlNode.Entry named :
+                        entry.value().asMapping("ports").entries().values()) {
+                    service.port(named.key(), port(named));
+                }
             }
             case "id" -> service.registeredId(entry.text());
             case "address" -> service.address(entry.text());
@@ -113,6 +122,10 @@ public final class ServiceConfig {
             }
             default -> throw entry.unknown(SERVICE_KEYS);
         }
+    }
+
+    private static int port(YamlNode.Entry entry) throws ConfigException {
+        return entry.read(text -> (int) Values.number(text, 1, 65_535));
     }
 
     private static YamlNode.Entry required(YamlNode.Mapping mapping, String key) throws ConfigException {

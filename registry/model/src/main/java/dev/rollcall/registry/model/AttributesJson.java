@@ -1,11 +1,12 @@
 package dev.rollcall.registry.model;
 
 import io.vertx.core.json.JsonObject;
+import java.util.LinkedHashMap;
 
 /**
  * Encodes {@link ServiceAttributes} in lookups, records and definitions.
  *
- * <p>The names and the weights are stored in the object {@code consul}, because agents of all releases read them there, and copy
+ * <p>The names, the weights and the ports are stored in the object {@code consul}, because agents of all releases read them there, and copy
  * that object from the definition of an external service to its record.
  */
 final class AttributesJson {
@@ -15,7 +16,7 @@ final class AttributesJson {
     static JsonObject show(ServiceAttributes attributes, JsonObject json) {
         putText(json, "name", attributes.name());
         putText(json, "registeredId", attributes.id());
-        return json;
+        return attributes.ports().isEmpty() ? json : json.put("ports", ports(attributes));
     }
 
     /** Adds the fields of records and definitions, except {@code consul}. */
@@ -25,7 +26,9 @@ final class AttributesJson {
 
     /** Reads the result of {@link #store}. Programs that write records themselves may have given a field another type. */
     static ServiceAttributes read(JsonObject json) {
-        return ServiceAttributes.NONE.withAddressInherited(Boolean.TRUE.equals(json.getValue("addressInherited")));
+        return ServiceAttributes.NONE
+                .withAddressInherited(Boolean.TRUE.equals(json.getValue("addressInherited")))
+                .withPorts(NamedPorts.usable(json.getValue("ports")));
     }
 
     /** Returns the object {@code consul}. */
@@ -37,9 +40,16 @@ final class AttributesJson {
         if (weights != null) {
             json.put("weights", JsonObject.of("Passing", weights.passing(), "Warning", weights.warning()));
         }
-        return attributes.consulExtension().isEmpty()
-                ? json
-                : json.mergeIn(new JsonObject(attributes.consulExtension()));
+        if (!attributes.consulExtension().isEmpty()) {
+            json.mergeIn(new JsonObject(attributes.consulExtension()));
+        }
+        // A registration through Consul's API has the list "ports", also one by 0.2.0.
+        boolean listed = attributes.ports().equals(NamedPorts.usable(json.getValue("ports")));
+        return listed ? json : json.put("namedPorts", ports(attributes));
+    }
+
+    private static JsonObject ports(ServiceAttributes attributes) {
+        return new JsonObject(new LinkedHashMap<>(attributes.ports()));
     }
 
     static String consulText(ServiceAttributes attributes) {
@@ -55,7 +65,9 @@ final class AttributesJson {
         JsonReader weights = new JsonReader(consul).child("weights");
         int passing = (int) weights.number("Passing", 1, 0, Integer.MAX_VALUE);
         int warning = (int) weights.number("Warning", passing, 0, Integer.MAX_VALUE);
+        Object ports = consul.containsKey("namedPorts") ? consul.remove("namedPorts") : consul.getValue("ports");
         return attributes
+                .withPorts(attributes.ports().isEmpty() ? NamedPorts.usable(ports) : attributes.ports())
                 .withNames(
                         consul.remove("name") instanceof String name ? name : "",
                         consul.remove("id") instanceof String id ? id : "")

@@ -56,6 +56,7 @@ public final class Footprint {
                 + of(instance.id(), instance.address(), instance.agent().id(), details.reason())
                 + (details.agentAddress().equals(instance.address()) ? 0 : of(details.agentAddress()))
                 + (references == 0 ? 0 : ENTRY_BYTES + 4L * references)
+                + unshared(details.attributes())
                 + of(details.users())
                 + of(details.override());
         long json = JSON_BYTES
@@ -94,7 +95,11 @@ public final class Footprint {
     }
 
     static long of(ServiceAttributes attributes) {
-        return of(attributes.texts().toArray(String[]::new));
+        return of(attributes.texts().toArray(String[]::new)) + unshared(attributes);
+    }
+
+    private static long unshared(ServiceAttributes attributes) {
+        return of(attributes.ports().keySet(), Map.of());
     }
 
     private static long of(InstanceUsers users) {
@@ -133,7 +138,7 @@ public final class Footprint {
         return bytes;
     }
 
-    private static long of(List<String> list, Map<String, String> map) {
+    private static long of(Iterable<String> list, Map<String, String> map) {
         long bytes = map.isEmpty() ? 0 : 3 * ENTRY_BYTES;
         for (String element : list) {
             bytes += ENTRY_BYTES + of(element);

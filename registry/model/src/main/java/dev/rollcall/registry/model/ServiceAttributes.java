@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param weights null if the weight does not depend on the status
  * @param addressInherited whether the address is that of the host and follows it, because the registration has given none
  * @param consulExtension a JSON object that only the adapter for Consul's API reads; empty for none
- * @param ports by their names in lower case
+ * @param ports by their names, which become lower case, in the given order
  */
 public record ServiceAttributes(
         String name,
@@ -25,6 +25,10 @@ public record ServiceAttributes(
         String consulExtension,
         Map<String, Integer> ports) {
     public static final ServiceAttributes NONE = new ServiceAttributes("", "", null, false, "", Map.of());
+
+    public ServiceAttributes {
+        ports = NamedPorts.copyOf(ports);
+    }
 
     public ServiceAttributes withNames(String newName, String newId) {
         return new ServiceAttributes(newName, newId, weights, addressInherited, consulExtension, ports);

@@ -313,6 +313,16 @@ public record ServiceDefinition(
             return this;
         }
 
+        /**
+         * Adds a port that clients select by its name. Without {@link #port(int)}, the first one is the default.
+         *
+         * @throws InvalidServiceException if it is invalid, or its name is taken
+         */
+        public Builder port(String portName, int number) {
+            attributes = attributes.withPorts(NamedPorts.with(attributes.ports(), portName, number));
+            return port == 0 ? port(number) : this;
+        }
+
         public Builder zone(String newZone) {
             zone = newZone;
             return this;

@@ -13,35 +13,36 @@ import org.jspecify.annotations.Nullable;
  * An immutable map that keeps its order, so that equal metadata encodes to equal JSON. It takes a fifth of the memory of a
  * {@code LinkedHashMap}, and lookups read all keys.
  */
-final class SmallMap extends AbstractMap<String, String> {
+@SuppressWarnings("unchecked") // keys and values share an array
+final class SmallMap<V> extends AbstractMap<String, V> {
     /** Keys and values in turns. */
-    private final String[] texts;
+    private final Object[] slots;
 
-    private SmallMap(String[] texts) {
-        this.texts = texts;
+    private SmallMap(Object[] slots) {
+        this.slots = slots;
     }
 
-    static Map<String, String> copyOf(Map<String, String> map) {
+    static <V> Map<String, V> copyOf(Map<String, V> map) {
         if (map.isEmpty()) {
             return Collections.emptyMap();
         }
         if (map instanceof SmallMap) {
             return map;
         }
-        String[] texts = new String[2 * map.size()];
+        Object[] slots = new Object[2 * map.size()];
         int at = 0;
-        for (Entry<String, String> pair : map.entrySet()) {
-            texts[at++] = pair.getKey();
-            texts[at++] = pair.getValue();
+        for (Entry<String, V> pair : map.entrySet()) {
+            slots[at++] = pair.getKey();
+            slots[at++] = pair.getValue();
         }
-        return new SmallMap(texts);
+        return new SmallMap<>(slots);
     }
 
     @Override
-    public @Nullable String get(@Nullable Object key) {
-        for (int at = 0; at < texts.length; at += 2) {
-            if (texts[at].equals(key)) {
-                return texts[at + 1];
+    public @Nullable V get(@Nullable Object key) {
+        for (int at = 0; at < slots.length; at += 2) {
+            if (slots[at].equals(key)) {
+                return (V) slots[at + 1];
             }
         }
         return null;
@@ -49,22 +50,22 @@ final class SmallMap extends AbstractMap<String, String> {
 
     @Override
     public int size() {
-        return texts.length / 2;
+        return slots.length / 2;
     }
 
     @Override
-    public Set<Entry<String, String>> entrySet() {
+    public Set<Entry<String, V>> entrySet() {
         return new AbstractSet<>() {
             @Override
             public int size() {
-                return texts.length / 2;
+                return slots.length / 2;
             }
 
             @Override
-            public Iterator<Entry<String, String>> iterator() {
+            public Iterator<Entry<String, V>> iterator() {
                 return IntStream.range(0, size())
-                        .<Entry<String, String>>mapToObj(
-                                i -> new SimpleImmutableEntry<>(texts[2 * i], texts[2 * i + 1]))
+                        .<Entry<String, V>>mapToObj(
+                                i -> new SimpleImmutableEntry<>((String) slots[2 * i], (V) slots[2 * i + 1]))
                         .iterator();
             }
         };

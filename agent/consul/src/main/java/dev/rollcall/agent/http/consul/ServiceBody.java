@@ -5,6 +5,7 @@ import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.NamedPorts;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.StatusWeights;
@@ -107,6 +108,7 @@ public final class ServiceBody {
         }
         return service.attributes(none -> none.withNames(name, id)
                         .withWeights(weights)
+                        .withPorts(NamedPorts.usable(attributes.getValue(Attributes.PORTS)))
                         .withConsulExtension(attributes.isEmpty() ? "" : attributes.encode()))
                 .build();
     }
