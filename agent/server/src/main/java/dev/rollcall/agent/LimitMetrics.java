@@ -18,6 +18,7 @@ import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.history.History;
 import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Targets;
 import dev.rollcall.storage.sqlite.SnapshotCounts;
 import java.util.Locale;
 import java.util.function.BooleanSupplier;
@@ -123,6 +124,10 @@ final class LimitMetrics {
                 "rollcall_table_ignored_records_total",
                 "Instance records that were invalid or above the limits of a registration.",
                 table::ignoredRecords);
+        metrics.gauge(
+                "rollcall_target_bytes",
+                "Memory of the subsets and named ports that clients follow.",
+                Targets.OF_PROCESS::bytes);
     }
 
     /** Metrics of the registry as a voter holds it. */

@@ -9,6 +9,7 @@ import dev.rollcall.agent.http.discovery.InstanceRoutes;
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.registration.ExternalRegistrar;
 import dev.rollcall.agent.registration.Registrar;
+import dev.rollcall.agent.registration.Splits;
 import dev.rollcall.net.heap.HeapPool;
 import dev.rollcall.net.heap.HeapPool.Part;
 import dev.rollcall.net.heap.HeapShares;
@@ -113,7 +114,7 @@ final class RemoteOperations {
                 new NodeList(loop, reader, new ServerList(members, loop::nanoTime), self, table::isOutdated, maxBytes);
         this.external =
                 new ExternalRegistrar(registrar, definitions, new ExternalNodes(loop, reader, definitions), nodes);
-        this.instanceRoutes = new InstanceRoutes(registrar, external, gate);
+        this.instanceRoutes = new InstanceRoutes(registrar, external, new Splits(registry.table()), gate);
         metrics.gauge(
                 "rollcall_agents_alive",
                 "Agents that renew their lease; 0 unless this agent records the history.",

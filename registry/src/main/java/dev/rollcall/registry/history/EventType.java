@@ -19,7 +19,9 @@ public enum EventType {
     /** Removed because its lease ended without draining: the agent was killed or lost contact with the store. */
     EXPIRED,
     /** An operator has confirmed that the suspects of the service are gone. The event has no instance. */
-    CONFIRMED;
+    CONFIRMED,
+    /** An operator has set or ended the split of the service; the reason has the shares. The event has no instance. */
+    SPLIT;
 
     private final String text = name().toLowerCase(Locale.ROOT);
 
@@ -30,7 +32,7 @@ public enum EventType {
 
     /** Whether the instance does not exist afterwards. */
     boolean isRemoval() {
-        return this == DEREGISTERED || this == EXPIRED || this == CONFIRMED;
+        return this == DEREGISTERED || this == EXPIRED || this == CONFIRMED || this == SPLIT;
     }
 
     static EventType of(Status status) {

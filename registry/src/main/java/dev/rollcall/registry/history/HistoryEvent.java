@@ -3,6 +3,7 @@ package dev.rollcall.registry.history;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.json.JsonObject;
+import java.util.stream.Stream;
 
 /**
  * A recorded change, or several changes of an instance that changes too often.
@@ -28,8 +29,8 @@ public record HistoryEvent(long sequence, long timeMs, boolean late, int count, 
     JsonObject encode() {
         JsonObject json = change.addTo(JsonObject.of("sequence", sequence, "time", timeMs));
         // Earlier releases drop the rest of a block after a type that they do not know.
-        if (change.type() == EventType.CONFIRMED) {
-            json.put("event", EventType.DEREGISTERED.text()).put("confirmed", true);
+        if (change.type() == EventType.CONFIRMED || change.type() == EventType.SPLIT) {
+            json.put("event", EventType.DEREGISTERED.text()).put(change.type().text(), true);
         }
         if (late) {
             json.put("late", true);
@@ -38,6 +39,13 @@ public record HistoryEvent(long sequence, long timeMs, boolean late, int count, 
             json.put("count", count).put("until", untilMs);
         }
         return json;
+    }
+
+    private static EventType typeOf(JsonReader json) {
+        return Stream.of(EventType.CONFIRMED, EventType.SPLIT)
+                .filter(type -> json.flag(type.text()))
+                .findFirst()
+                .orElseGet(() -> EventType.parse(json.text("event")));
     }
 
     /** Decodes {@link #encode}. Throws a {@link RuntimeException} if the value is not an event. */
@@ -55,7 +63,7 @@ public record HistoryEvent(long sequence, long timeMs, boolean late, int count, 
                         json.text("service"),
                         json.text("instance"),
                         json.text("address"),
-                        json.flag("confirmed") ? EventType.CONFIRMED : EventType.parse(json.text("event")),
+                        typeOf(json),
                         Status.parse(json.text("status")),
                         json.text("agent"),
                         json.text("reason"),

@@ -7,6 +7,7 @@ import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InstanceUsers;
+import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Pair;
@@ -15,6 +16,7 @@ import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -29,11 +31,15 @@ import org.jspecify.annotations.Nullable;
 final class InstanceTracker {
 
     private static final int MAX_CONFIRMATION = 2_000;
+    private static final int MAX_ENDED_SPLITS = 100;
 
     private final Map<String, Known> instances = new HashMap<>();
     private final int maxInstances;
     /** Whether instances were left out, so that an unknown key need not be new, and a missing one need not be gone. */
     private boolean incomplete;
+
+    /** The services whose split has ended with a record that names the user. The deletion that follows is no further event. */
+    private final Set<String> endedSplits = new HashSet<>();
 
     InstanceTracker(int maxInstances) {
         this.maxInstances = maxInstances;
@@ -132,6 +138,10 @@ final class InstanceTracker {
     @Nullable
     Observed apply(Change change) {
         Pair pair = change.pair();
+        String ruled = ServiceRules.serviceOf(pair.key());
+        if (ruled != null) {
+            return split(ruled, change);
+        }
         if (change.deleted()) {
             Known removed = instances.remove(pair.key());
             return removed == null ? unknown(pair) : observed(removed.removal(pair.modRevision()), removed.lease());
@@ -185,6 +195,28 @@ final class InstanceTracker {
         return event == null ? null : observed(event, 0);
     }
 
+    private @Nullable Observed split(String service, Change change) {
+        if (endedSplits.remove(service) && change.deleted()) {
+            return null;
+        }
+        ServiceRules rules = change.deleted()
+                ? ServiceRules.NONE
+                : ServiceRules.decode(change.pair().value());
+        String reason =
+                rules.split().isEmpty() ? "the split has ended" : rules.split().toString();
+        if (!rules.problem().isEmpty()) {
+            reason = "the rules are ignored: " + rules.problem();
+        } else if (rules.split().isEmpty() && !change.deleted() && endedSplits.size() < MAX_ENDED_SPLITS) {
+            endedSplits.add(service);
+        }
+        long revision = change.pair().modRevision();
+        String user = InstanceUsers.truncated(rules.user());
+        return observed(
+                InstanceChange.ofService(service, Status.PASSING)
+                        .with(revision, EventType.SPLIT, PlainText.escape(reason), user),
+                0);
+    }
+
     /** Returns null if another program has written the key. */
     private @Nullable Observed confirmation(Pair pair) {
         String service = pair.key().substring(InstanceRecord.INSTANCES.length());
@@ -196,18 +228,8 @@ final class InstanceTracker {
             }
             String user = json.getValue("user") instanceof String name ? InstanceUsers.truncated(name) : "";
             String reason = "the lost instances are gone";
-            InstanceChange change = new InstanceChange(
-                    pair.modRevision(),
-                    service,
-                    "",
-                    "",
-                    EventType.CONFIRMED,
-                    Status.CRITICAL,
-                    "",
-                    reason,
-                    user,
-                    "",
-                    "");
+            InstanceChange change = InstanceChange.ofService(service, Status.CRITICAL)
+                    .with(pair.modRevision(), EventType.CONFIRMED, reason, user);
             return observed(change, 0);
         } catch (DecodeException malformed) {
             return null;

@@ -250,9 +250,7 @@ public final class Catalog {
 
     /** Finds the instances of one service that match a filter. */
     public Future<ServiceView> query(ServiceView service, String filter) {
-        return run(
-                filter,
-                search -> ServiceView.of(service.name(), service.index(), search.matching(service.instances())));
+        return run(filter, search -> service.with(search.matching(service.instances())));
     }
 
     /** Finds the instances of a page that match a filter. */
@@ -263,10 +261,7 @@ public final class Catalog {
     /** Returns the services that have wanted instances, with only those. */
     static List<ServiceView> select(List<ServiceView> services, Predicate<Instance> wanted) {
         return services.stream()
-                .map(view -> ServiceView.of(
-                        view.name(),
-                        view.index(),
-                        view.instances().stream().filter(wanted).toList()))
+                .map(view -> view.with(view.instances().stream().filter(wanted).toList()))
                 .filter(view -> !view.instances().isEmpty())
                 .toList();
     }
@@ -439,7 +434,7 @@ public final class Catalog {
                 }
                 byService.forEach((name, instances) -> {
                     instances.sort(Comparator.comparing(Instance::id));
-                    services.add(ServiceView.of(name, snapshot.service(name).index(), instances));
+                    services.add(snapshot.service(name).with(instances));
                 });
             }
             return new Selection(services, snapshot.version(), snapshot.isIncomplete());

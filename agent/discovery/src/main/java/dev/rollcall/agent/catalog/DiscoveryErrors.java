@@ -8,6 +8,7 @@ import dev.rollcall.registry.local.RequestFailedException;
 import dev.rollcall.registry.local.UnknownServiceException;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.table.Targets;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
@@ -43,7 +44,9 @@ public final class DiscoveryErrors {
         if (cause instanceof NotSavedException) {
             return 500;
         }
-        if (cause instanceof CatalogException || cause instanceof Lookup.NotLoadedException) {
+        if (cause instanceof CatalogException
+                || cause instanceof Targets.LimitException
+                || cause instanceof Lookup.NotLoadedException) {
             return 503;
         }
         if (cause instanceof InvalidServiceException || cause instanceof FilterException) {

@@ -29,8 +29,11 @@ import dev.rollcall.registry.dns.DnsAnswer;
 import dev.rollcall.registry.dns.DnsResolver;
 import dev.rollcall.registry.dns.DnsZone;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.Target;
+import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.registry.table.Targets;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import io.vertx.core.Future;
@@ -79,8 +82,13 @@ public final class DiscoveryRoutes {
             DnsRecordType.NS,
             DnsRecordType.SOA);
 
+    private static final List<String> LOOKUP_PARAMETERS = withTarget("all", "filter");
+    private static final List<String> LIST_PARAMETERS = withTarget("filter", TextSearch.PARAMETER);
+
+    private final UnknownParameters unknown = new UnknownParameters();
     private final Lookup lookup;
     private final LossConfirmationHandler losses;
+    private final EndpointTable table;
     private final Catalog catalog;
     private final DnsResolver dns;
     private final AgentHandlers agent;
@@ -115,12 +123,17 @@ public final class DiscoveryRoutes {
             Gate gate) {
         this.gate = gate;
         this.lookup = registry.table();
+        this.table = registry.table();
         this.losses = new LossConfirmationHandler(registry.table());
         this.catalog = catalog;
         this.dns = dns;
         this.agent = new AgentHandlers(registry, registrar, agent, catalog, lookups, gate);
         this.limits = limits;
         this.lists = new ListResponses(limits.lists());
+    }
+
+    private static List<String> withTarget(String... parameters) {
+        return Stream.concat(Target.PARAMETERS.stream(), Stream.of(parameters)).toList();
     }
 
     /** @param all whether events contain all instances, or the endpoints only */
@@ -193,6 +206,8 @@ public final class DiscoveryRoutes {
     private Handler<RoutingContext> ofAll(Handler<RoutingContext> handler) {
         return context -> {
             filter(context);
+            unknown.report(context, isStream(context) ? List.of() : LIST_PARAMETERS);
+            conditionsOf(context);
             catalog.orVoter(ApiRequest.of(context), () -> handler.handle(context));
         };
     }
@@ -227,9 +242,13 @@ public final class DiscoveryRoutes {
     private void instances(RoutingContext context) {
         selectAll(
                 context,
-                selection -> send(context, lists, ResponseBodies.instances(selection), selection.incomplete()),
+                selection -> send(
+                        context,
+                        lists,
+                        ResponseBodies.instances(selection, table.snapshot()::peek),
+                        selection.incomplete()),
                 all -> new PagedList<>(
-                        ResponseBodies.instances(all).format("", ""),
+                        ResponseBodies.instances(all, paged -> null).format("", ""),
                         page -> filtered(context, page).map(some -> ResponseBodies.allOf(all.with(some)))));
     }
 
@@ -289,7 +308,8 @@ public final class DiscoveryRoutes {
                         jsonHead(context).putHeader("Age", "0");
                         paged.apply(selection).send(ApiRequest.of(context), catalog.scans());
                     } else {
-                        respond.handle(selection);
+                        respond.handle(new Selection(
+                                subsets(context, selection.services()), selection.version(), selection.incomplete()));
                     }
                 })
                 .onFailure(context::fail);
@@ -297,7 +317,23 @@ public final class DiscoveryRoutes {
 
     private Future<List<ServiceView>> filtered(RoutingContext context, List<ServiceView> page) {
         return filtered(context, page, filter -> catalog.query(page, filter))
-                .compose(some -> new TextSearch(context.queryParam(TextSearch.PARAMETER), catalog).in(some));
+                .compose(some -> new TextSearch(context.queryParam(TextSearch.PARAMETER), catalog).in(some))
+                .map(some -> subsets(context, some));
+    }
+
+    /** Applies the parameters of a target to each service, and leaves out those without a matching instance. */
+    private static List<ServiceView> subsets(RoutingContext context, List<ServiceView> services) {
+        Target target = conditionsOf(context);
+        return target.isWhole()
+                ? services
+                : services.stream()
+                        .map(view -> view.select(target))
+                        .filter(view -> !view.instances().isEmpty())
+                        .toList();
+    }
+
+    private static Target conditionsOf(RoutingContext context) {
+        return Target.of("any").with(context::queryParam);
     }
 
     /** Returns the data that matches the filter of the request, or all data if there is no filter. */
@@ -320,55 +356,88 @@ public final class DiscoveryRoutes {
 
     /** Returns the label of the service in the path, which lookups and permissions use. Consul's clients can register any text. */
     static String serviceOf(RoutingContext context) {
+        return Labels.of(nameOf(context));
+    }
+
+    private static String nameOf(RoutingContext context) {
         String name = context.pathParam("name");
         if (name.length() > Labels.MAX_NAME_LENGTH) {
             throw new RejectedException(400, "a service name has at most " + Labels.MAX_NAME_LENGTH + " characters");
         }
-        return Labels.of(name);
+        return name;
     }
 
     private void service(RoutingContext context) {
-        String name = serviceOf(context);
+        List<Target> candidates = candidatesOf(context);
         boolean all = Parameters.exactFlag(context, "all");
-        if (isStream(context)) {
-            ReadScope.of(ApiRequest.of(context))
-                    .require(name)
-                    .map(permitted -> follow(context, name, all))
-                    .onFailure(context::fail);
-        } else {
-            lookUp(context, name, all);
-        }
-    }
-
-    private EventStream<ServiceView> follow(RoutingContext context, String name, boolean all) {
-        admitStream(context);
-        EventStream<ServiceView> stream =
-                stream(context, all ? instanceEvents : endpointEvents, () -> isIncomplete(lookup.inspect(name)));
-        stream.open(
-                name,
-                listener -> all ? lookup.observe(name, listener::accept) : lookup.subscribe(name, listener::accept));
-        ReadScope scope = ReadScope.of(ApiRequest.of(context));
-        scope.recheck(() -> scope.require(name), stream::reset);
-        return stream;
-    }
-
-    private void lookUp(RoutingContext context, String name, boolean all) {
+        unknown.report(context, LOOKUP_PARAMETERS);
         ReadScope.of(ApiRequest.of(context))
-                .read(name, () -> all ? lookup.inspect(name) : lookup.find(name))
-                .compose(found -> filtered(
-                                context,
-                                DiscoveryErrors.requireListed(found).view(),
-                                filter -> catalog.query(found.view(), filter))
-                        .onSuccess(view -> send(context, lookups, encode(found, view, all), found.incomplete())))
+                .readable(candidates)
+                .compose(
+                        readable -> isStream(context) ? follow(context, readable, all) : lookUp(context, readable, all))
                 .onFailure(context::fail);
     }
 
-    /** Each state of a service is encoded once. Filtered lists and unknown names would only displace the others. */
-    private static Iterator<Buffer> encode(Lookup.Found found, ServiceView view, boolean all) {
-        Supplier<Iterator<Buffer>> parts = () ->
-                ResponseBodies.service(view, all).incomplete(found.incomplete()).parts("", "");
-        boolean shared = view.equals(found.view()) && !view.instances().isEmpty() && !found.incomplete();
-        return shared ? SharedLists.OF_PROCESS.get(view.name() + " " + all, found.view(), parts) : parts.get();
+    private static List<Target> candidatesOf(RoutingContext context) {
+        List<Target> named = Target.candidates(nameOf(context));
+        return context.request().query() == null
+                ? named
+                : named.stream().map(target -> target.with(context::queryParam)).toList();
+    }
+
+    private Future<Void> follow(RoutingContext context, List<Target> candidates, boolean all) {
+        admitStream(context);
+        EventStream<ServiceView> stream = stream(
+                context,
+                all ? instanceEvents : endpointEvents,
+                () -> isIncomplete(Targets.find(candidates, lookup::inspect).map(Targets.Resolved::whole)));
+        try {
+            stream.open(
+                    candidates.get(0).service(),
+                    listener -> Targets.OF_PROCESS.subscribe(
+                            candidates,
+                            all ? lookup::observe : lookup::subscribe,
+                            (target, view, reset) -> listener.accept(view, reset)));
+        } catch (Targets.LimitException full) {
+            streams.decrementAndGet();
+            return Future.failedFuture(full);
+        }
+        ReadScope scope = ReadScope.of(ApiRequest.of(context));
+        scope.recheck(
+                () -> Future.all(candidates.stream()
+                        .map(target -> scope.require(target.service()))
+                        .toList()),
+                stream::reset);
+        return Future.succeededFuture();
+    }
+
+    private Future<Void> lookUp(RoutingContext context, List<Target> candidates, boolean all) {
+        return Targets.find(candidates, all ? lookup::inspect : lookup::find).compose(resolved -> {
+            boolean incomplete = DiscoveryErrors.requireListed(resolved.whole()).incomplete();
+            String filter = filter(context);
+            Future<Iterator<Buffer>> parts = filter.isBlank()
+                    ? Future.succeededFuture(shared(resolved, all))
+                    : catalog.query(resolved.view(), filter).map(view -> encode(resolved, view, all));
+            return parts.onSuccess(list -> send(context, lookups, list, incomplete))
+                    .mapEmpty();
+        });
+    }
+
+    /** Each state of a target is selected and encoded once. Unknown names would only displace the others. */
+    private static Iterator<Buffer> shared(Targets.Resolved resolved, boolean all) {
+        Supplier<Iterator<Buffer>> parts = () -> encode(resolved, resolved.view(), all);
+        ServiceView whole = resolved.whole().view();
+        return whole.instances().isEmpty() || resolved.whole().incomplete()
+                ? parts.get()
+                : SharedLists.OF_PROCESS.get(resolved.target() + " " + all, whole, parts);
+    }
+
+    private static Iterator<Buffer> encode(Targets.Resolved resolved, ServiceView view, boolean all) {
+        ListBody<Instance> body = ResponseBodies.service(view, resolved.view(), all);
+        if (!resolved.target().isWhole()) {
+            body.put("target", resolved.target().toString());
+        }
+        return body.incomplete(resolved.whole().incomplete()).parts("", "");
     }
 
     private static boolean isStream(RoutingContext context) {

@@ -81,13 +81,14 @@ final class EventStream<T> {
      * @param subscribe subscribes a listener for states, and whether they were loaded again
      */
     void open(String title, Function<BiConsumer<T, Boolean>, Subscription> subscribe) {
+        // A refusal needs an untouched response. The first state arrives in a later task.
+        subscription = subscribe.apply(this::offer);
         response.setChunked(true)
                 .putHeader(HttpHeaders.CONTENT_TYPE, "text/event-stream")
                 .putHeader(HttpHeaders.CACHE_CONTROL, "no-store");
         // Confirm the request immediately, even if there is no list yet.
         write(Buffer.buffer(": " + title + "\n\n"));
         heartbeat = context.vertx().setPeriodic(heartbeatMs, ignored -> sendHeartbeat());
-        subscription = subscribe.apply(this::offer);
         ClientDisconnect.handle(response, this::end);
     }
 

@@ -16,6 +16,7 @@ import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.agent.registration.ExternalRegistrar;
 import dev.rollcall.agent.registration.Registrar;
+import dev.rollcall.agent.registration.Splits;
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.external.ExternalServices;
@@ -28,8 +29,11 @@ import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
+import io.vertx.core.Handler;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonArray;
@@ -51,12 +55,14 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Routes that register and change instances: {@code /v1/services/{name}/instances/{id}} and {@code /v1/external}. */
+/** Routes that register and change instances and their traffic: {@code /v1/services/{name}/instances/{id}},
+ * {@code /v1/services/{name}/split} and {@code /v1/external}. */
 public final class InstanceRoutes {
     private static final int MAX_BODY_BYTES = 64 << 10;
     private static final int MAX_DEFINITION_BYTES = 512 << 10;
     private static final String INSTANCE = "/v1/services/:name/instances/:id";
 
+    private static final String SPLIT = "/v1/services/:name/split";
     private static final List<String> OVERRIDE_FIELDS = List.of("drain", "weight", "tags", "reason", "until", "for");
     private static final List<String> SERVICE_FIELDS =
             List.of("service", "id", "address", "port", "zone", "tags", "meta", "weight", "checks");
@@ -64,12 +70,14 @@ public final class InstanceRoutes {
 
     private final Registrar registrar;
     private final ExternalRegistrar external;
+    private final Splits splits;
     private final Gate gate;
     private final BodyMemory memory = new BodyMemory(HeapShares.ofThisProcess().instanceRequestBytes());
     private final BodyReader bodies = new BodyReader(memory, MAX_BODY_BYTES);
     private final BodyReader definitions = new BodyReader(memory, MAX_DEFINITION_BYTES);
 
-    public InstanceRoutes(Registrar registrar, ExternalRegistrar external, Gate gate) {
+    public InstanceRoutes(Registrar registrar, ExternalRegistrar external, Splits splits, Gate gate) {
+        this.splits = splits;
         this.registrar = registrar;
         this.external = external;
         this.gate = gate;
@@ -93,15 +101,24 @@ public final class InstanceRoutes {
         write(router.get(INSTANCE + "/checks"), this::checks);
         router.route(INSTANCE + "/checks").handler(AllowedMethods.refuse("GET", Problem::send));
 
+        write(router.put(SPLIT), withBody(List.of("split", "force"), this::split));
+        write(
+                router.delete(SPLIT),
+                context -> encodeSplit(splits.reset(permit(context), DiscoveryRoutes.serviceOf(context))));
+        read(router.get(SPLIT), this::showSplit);
+        router.route(SPLIT).handler(AllowedMethods.refuse("GET, HEAD, PUT, DELETE", Problem::send));
         write(router.post("/v1/external"), withBody(SERVICE_FIELDS, this::register));
-        router.get("/v1/external")
-                .method(HttpMethod.HEAD)
-                .failureHandler(InstanceRoutes::fail)
-                .handler(ApiRequest.handler(gate::identifyLookup))
-                .handler(this::list);
+        read(router.get("/v1/external"), this::list);
         router.route("/v1/external").handler(AllowedMethods.refuse("GET, HEAD, POST", Problem::send));
         write(router.delete("/v1/external/:name/:id"), this::deregister);
         router.route("/v1/external/:name/:id").handler(AllowedMethods.refuse("DELETE", Problem::send));
+    }
+
+    private void read(Route route, Handler<RoutingContext> handler) {
+        route.method(HttpMethod.HEAD)
+                .failureHandler(InstanceRoutes::fail)
+                .handler(ApiRequest.handler(gate::identifyLookup))
+                .handler(handler);
     }
 
     private void write(Route route, Function<RoutingContext, Future<JsonObject>> handler) {
@@ -211,6 +228,21 @@ public final class InstanceRoutes {
         return registrar
                 .override(permit, DiscoveryRoutes.serviceOf(context), context.pathParam("id"), change, wait)
                 .map(InstanceRecord::encode);
+    }
+
+    private Future<JsonObject> split(RoutingContext context, RequestBody body) {
+        Split split = Split.decode(body.require("split").object("split"));
+        return encodeSplit(splits.set(permit(context), DiscoveryRoutes.serviceOf(context), split, body.flag("force")));
+    }
+
+    private void showSplit(RoutingContext context) {
+        String service = DiscoveryRoutes.serviceOf(context);
+        encodeSplit(ReadScope.of(ApiRequest.of(context)).read(service, () -> splits.read(service)))
+                .onComplete(body -> DiscoveryRoutes.json(context, body), context::fail);
+    }
+
+    private static Future<JsonObject> encodeSplit(Future<ServiceView> service) {
+        return service.map(view -> new TrafficReport(view).ofSplit());
     }
 
     private Future<JsonObject> checks(RoutingContext context) {

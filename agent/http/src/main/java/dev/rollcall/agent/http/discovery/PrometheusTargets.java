@@ -28,6 +28,8 @@ final class PrometheusTargets {
         instance.meta()
                 .forEach((key, value) -> labels.put(
                         PREFIX + "meta_" + NOT_IN_LABEL_NAMES.matcher(key).replaceAll("_"), value));
+        instance.ports()
+                .forEach((name, port) -> labels.put(PREFIX + "port_" + name.replace('-', '_'), port.toString()));
         return new JsonObject()
                 .put("targets", JsonArray.of(instance.hostPort()))
                 .put("labels", labels);

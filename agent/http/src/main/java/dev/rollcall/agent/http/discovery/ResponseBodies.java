@@ -22,13 +22,17 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** JSON bodies of the discovery responses. */
 final class ResponseBodies {
+    private static final int MAX_LISTED_TAGS = 32;
+
     private ResponseBodies() {}
 
     static ListBody<ServiceView> services(Selection selection) {
@@ -56,7 +60,12 @@ final class ResponseBodies {
         second.forEach(field -> {
             if (field.getValue() instanceof Integer count) {
                 first.put(field.getKey(), first.getInteger(field.getKey(), 0) + count);
-            } else if (field.getValue() instanceof JsonObject counts) {
+            } else if (field.getValue() instanceof JsonArray tags) {
+                putTags(
+                        first,
+                        Stream.concat(first.getJsonArray("tags", new JsonArray()).stream(), tags.stream())
+                                .map(String::valueOf));
+            } else if (field.getKey().equals("statuses") && field.getValue() instanceof JsonObject counts) {
                 sum(first.getJsonObject(field.getKey()), counts);
             } else {
                 first.getMap().putIfAbsent(field.getKey(), field.getValue());
@@ -89,13 +98,35 @@ final class ResponseBodies {
                 .put("endpoints", view.endpoints().size())
                 .put("instances", view.instances().size())
                 .put("statuses", statuses(view));
+        putTags(
+                TrafficReport.addRules(view.rules(), service),
+                view.instances().stream().flatMap(instance -> instance.tags().stream()));
         return view.isProtected() ? service.put("protected", true).put("suspects", view.suspects()) : service;
     }
 
-    /** Returns the complete records of the instances of all selected services. */
-    static ListBody<Instance> instances(Selection selection) {
-        return new ListBody<>(
-                JsonObject.of("index", selection.index()), "instances", allOf(selection), ResponseBodies::record);
+    private static void putTags(JsonObject summary, Stream<String> tags) {
+        List<String> first = tags.distinct().sorted().limit(MAX_LISTED_TAGS).toList();
+        if (!first.isEmpty()) {
+            summary.put("tags", new JsonArray(first));
+        }
+    }
+
+    /**
+     * Returns the complete records of the instances of all selected services.
+     *
+     * @param unfiltered returns a service with all instances that share its traffic; null if they are not in memory
+     */
+    static ListBody<Instance> instances(Selection selection, Function<String, @Nullable ServiceView> unfiltered) {
+        Map<String, TrafficReport> current = new HashMap<>();
+        return new ListBody<>(JsonObject.of("index", selection.index()), "instances", allOf(selection), instance -> {
+            ServiceView service = unfiltered.apply(instance.service());
+            if (service == null) {
+                return record(instance);
+            }
+            current.keySet().retainAll(Set.of(service.name()));
+            return current.computeIfAbsent(service.name(), name -> new TrafficReport(service))
+                    .addShare(instance, record(instance));
+        });
     }
 
     static List<Instance> allOf(Selection selection) {
@@ -142,19 +173,26 @@ final class ResponseBodies {
                 && !(reset && lastSent.index() != view.index())
                 && (all
                         ? lastSent.instances().equals(view.instances())
+                                && lastSent.rules().equals(view.rules())
                         : lookAlike(lastSent.endpoints(), view.endpoints()));
-        return same ? null : service(view, all).put("reset", reset);
+        return same ? null : service(view, view, all).put("reset", reset);
     }
 
     /** Returns one service with the public records of its endpoints, or with the complete records of all instances. */
-    static ListBody<Instance> service(ServiceView view, boolean all) {
+    static ListBody<Instance> service(ServiceView view, ServiceView unfiltered, boolean all) {
         JsonObject response = named(view, "service", "name").put("index", view.index());
         if (view.isProtected()) {
             response.put("protected", true);
         }
-        return all
-                ? new ListBody<>(response, "instances", view.instances(), ResponseBodies::record)
-                : new ListBody<>(response, "endpoints", view.endpoints(), InstanceRecord::publicView);
+        if (!all) {
+            return new ListBody<>(response, "endpoints", view.endpoints(), InstanceRecord::publicView);
+        }
+        TrafficReport traffic = new TrafficReport(unfiltered);
+        return new ListBody<>(
+                TrafficReport.addRules(view.rules(), response),
+                "instances",
+                view.instances(),
+                instance -> traffic.addShare(instance, record(instance)));
     }
 
     private static boolean lookAlike(List<Instance> first, List<Instance> second) {

@@ -44,7 +44,8 @@ class DiscoveryRoutesTest {
                         .put("index", index)
                         .put("endpoints", 1)
                         .put("instances", 2)
-                        .put("statuses", new JsonObject().put("passing", 1).put("critical", 1)),
+                        .put("statuses", new JsonObject().put("passing", 1).put("critical", 1))
+                        .put("tags", JsonArray.of("v1")),
                 response.getJsonArray("services").getJsonObject(0));
         assertEquals(
                 "payments", response.getJsonArray("services").getJsonObject(1).getString("name"));

@@ -63,6 +63,9 @@ class OpenApiIT {
             POST /v1/services/web/instances/ext/override?wait=true {'drain':true,'weight':7,'tags':['u'],'reason':'r','for':'1h'}
             POST /v1/services/web/instances/ext/override {'drain':false,'weight':null}
             GET /v1/services/web/instances/ext/checks
+            PUT /v1/services/web/split {'split':{'blue':10,'green':0},'force':true}
+            GET /v1/services/web/split
+            GET /v1/services/web?tag=blue&zone=a&meta=k&port=grpc
             GET /v1/services
             GET /v1/services/web
             GET /v1/services/web?all=true
@@ -74,6 +77,7 @@ class OpenApiIT {
             GET /dns-query?dns=DNS_QUERY
             POST /dns-query DNS_MESSAGE
             DELETE /v1/services/web/instances/ext/override?reason=done
+            DELETE /v1/services/web/split
             DELETE /v1/services/web/instances/Own_1
             DELETE /v1/external/web/ext
             POST /v1/agent/drain?wait=true {'service':'web'}

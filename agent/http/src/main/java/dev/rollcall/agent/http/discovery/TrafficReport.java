@@ -1,0 +1,96 @@
+package dev.rollcall.agent.http.discovery;
+
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceRules;
+import dev.rollcall.registry.model.Split;
+import dev.rollcall.registry.table.ServiceView;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Shows how the traffic of a service is divided, as its endpoints and their weights decide it for a client without a zone. */
+final class TrafficReport {
+    private final ServiceView view;
+    private final Split split;
+    private final Map<String, Integer> weightsById = new HashMap<>();
+    private final long total;
+
+    TrafficReport(ServiceView view) {
+        this.view = view;
+        this.split = view.rules().split();
+        this.total = weightOf(view.endpoints());
+        view.endpoints().forEach(endpoint -> weightsById.put(endpoint.id(), endpoint.effectiveWeight()));
+    }
+
+    private static long weightOf(List<Instance> endpoints) {
+        return endpoints.stream().mapToLong(Instance::effectiveWeight).sum();
+    }
+
+    /** Adds the split of a service, or why its rules are ignored. */
+    static JsonObject addRules(ServiceRules rules, JsonObject json) {
+        if (!rules.split().isEmpty()) {
+            json.put("split", rules.split().encode());
+        }
+        return rules.problem().isEmpty() ? json : json.put("rulesProblem", rules.problem());
+    }
+
+    /** Adds the share of an instance, and why it has none. */
+    JsonObject addShare(Instance instance, JsonObject json) {
+        int weight = weightsById.getOrDefault(instance.id(), 0);
+        json.put("share", percent(weight));
+        return weight > 0 ? json : json.put("noTraffic", whyIdle(instance));
+    }
+
+    /** Has two decimals, and is 0 only without any traffic. */
+    private double percent(long weight) {
+        return weight == 0 ? 0 : (double) Math.max(1, Math.round(10_000.0 * (double) weight / (double) total)) / 100;
+    }
+
+    private String whyIdle(Instance instance) {
+        if (!instance.isEndpoint()) {
+            return instance.status().getsTraffic()
+                    ? "its address is invalid"
+                    : "it is " + instance.status().text();
+        }
+        return "the split gives 0 % to " + describe(split.partOf(instance));
+    }
+
+    private static String describe(String part) {
+        return part.equals(Split.REST) ? "instances without its tags" : "the tag " + part;
+    }
+
+    /** Returns the split with the actual share of each part, and with what an operator may not expect of it. */
+    JsonObject ofSplit() {
+        JsonArray parts = new JsonArray();
+        JsonArray warnings = new JsonArray();
+        for (String part : Stream.concat(split.percents().keySet().stream(), Stream.of(Split.REST))
+                .toList()) {
+            Predicate<Instance> inPart =
+                    instance -> instance.isEndpoint() && split.partOf(instance).equals(part);
+            long healthy = view.instances().stream().filter(inPart).count();
+            double share =
+                    percent(weightOf(view.endpoints().stream().filter(inPart).toList()));
+            parts.add(
+                    JsonObject.of("tag", part, "percent", split.percentOf(part), "endpoints", healthy, "share", share));
+            if (healthy == 0 && split.percentOf(part) > 0 && !split.isEmpty()) {
+                warnings.add(
+                        "the split finds no endpoints for " + describe(part) + ", so their share goes to the others");
+            }
+        }
+        view.instances().stream()
+                .filter(instance -> split.percents().keySet().stream()
+                                .filter(instance::hasTag)
+                                .count()
+                        > 1)
+                .findFirst()
+                .ifPresent(one -> warnings.add("an instance with several of the tags counts for the smallest share: "
+                        + one.registeredId() + " counts for " + split.partOf(one)));
+        JsonObject json =
+                addRules(view.rules(), JsonObject.of("service", view.name(), "split", split.encode(), "parts", parts));
+        return warnings.isEmpty() ? json : json.put("warnings", warnings);
+    }
+}
