@@ -17,6 +17,8 @@ import io.vertx.httpproxy.ProxyContext;
 import io.vertx.httpproxy.ProxyInterceptor;
 import io.vertx.httpproxy.ProxyRequest;
 import io.vertx.httpproxy.ProxyResponse;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -76,7 +78,7 @@ final class ForwardingInterceptor implements ProxyInterceptor {
         ProxyRequest request = context.request();
         String uri = request.getURI();
         int end = pathSegmentEnd(uri);
-        String name = uri.substring(Math.min(1, end), end);
+        String name = decoded(uri.substring(Math.min(1, end), end));
         if (!ServiceAddress.isValidName(name)) {
             return respond(context, new GatewayProblem(404, "No such route", "the path must begin with /<service>/"));
         }
@@ -103,6 +105,15 @@ final class ForwardingInterceptor implements ProxyInterceptor {
                 ATTEMPTS_KEY,
                 new Attempts(ServiceAddress.of(name), !hasBody && IDEMPOTENT.contains(request.getMethod())));
         return send(context);
+    }
+
+    /** A target with parameters needs escapes: {@code db%3Fzone=a}. Returns an empty text if one is invalid. */
+    private static String decoded(String segment) {
+        try {
+            return URLDecoder.decode(segment, StandardCharsets.UTF_8);
+        } catch (IllegalArgumentException malformed) {
+            return "";
+        }
     }
 
     /** Opens a connection to an instance; called by the proxy before it sends the request. */

@@ -79,6 +79,17 @@ class GatewayTest {
     }
 
     @Test
+    void forwardsToTargets() throws Exception {
+        int gateway = gateway(true);
+        agent.publish("primary.db%3Aadmin", echo());
+        agent.publish("db%3Fzone%3DA", echo());
+        assertEquals(200, get(gateway, "/Primary.db:admin/x").status);
+        assertEquals(200, get(gateway, "/db%3Fzone=A/x?y=1").status);
+        assertEquals(503, get(gateway, "/db%3Fzone=a/x").status);
+        assertEquals(404, get(gateway, "/db%3/x").status);
+    }
+
+    @Test
     void retriesRefusedConnectionForEveryMethod() throws Exception {
         agent.publish("echo", refused(), echo());
         int gateway = gateway(true);

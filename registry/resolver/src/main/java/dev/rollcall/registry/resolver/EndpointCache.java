@@ -162,7 +162,8 @@ final class EndpointCache {
     }
 
     private Path file(String service) {
-        return directory.resolve(Labels.of(service) + SUFFIX);
+        // Labels ignore the case, but the parameters of a target do not.
+        return directory.resolve(Labels.of(service.replaceAll("\\p{Lu}", "\n$0")) + SUFFIX);
     }
 
     private static long ageMs(Path file) throws IOException {

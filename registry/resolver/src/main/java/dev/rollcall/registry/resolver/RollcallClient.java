@@ -144,6 +144,7 @@ public final class RollcallClient implements AutoCloseable {
      * <p>Calls run one at a time and in order, on a thread that is no event loop. A slow callback skips lists and gets the latest.
      * An exception is logged. Neither affects other subscriptions or registrations.
      *
+     * @param service a name, or a target such as {@code primary.db}, {@code web:grpc} or {@code db?zone=a}
      * @throws IllegalArgumentException if the name is blank
      * @throws IllegalStateException if this client is closed, or follows {@link RollcallOptions#maxServices} other services
      */

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.resolver;
 
+import dev.rollcall.net.text.TargetText;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -15,7 +16,6 @@ import io.vertx.core.spi.endpoint.EndpointResolver;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -109,7 +109,7 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
      * @param service service that the request was sent to
      */
     public void reportStatus(ServiceAddress service, HttpClientResponse response) {
-        ServiceFeed feed = feeds.get(key(service.name()));
+        ServiceFeed feed = feeds.get(TargetText.key(service.name()));
         SocketAddress remote = response.request().connection().remoteAddress();
         if (feed != null && remote != null) {
             feed.traffic().returned(remote, response.statusCode(), System.nanoTime());
@@ -210,7 +210,7 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
     }
 
     private ServiceTraffic traffic(String service) {
-        ServiceFeed feed = feeds.get(key(service));
+        ServiceFeed feed = feeds.get(TargetText.key(service));
         return feed != null ? feed.traffic() : new ServiceTraffic(options.ejection());
     }
 
@@ -223,17 +223,12 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
     }
 
     private ServiceFeed feed(String service) {
-        ServiceFeed known = feeds.get(key(service));
+        ServiceFeed known = feeds.get(TargetText.key(service));
         return known != null ? known : follow(service);
     }
 
-    /** All cases of a name share one feed. Its label as the key would cost a hash for each request. */
-    private static String key(String service) {
-        return service.toLowerCase(Locale.ROOT);
-    }
-
     private synchronized ServiceFeed follow(String name) {
-        String service = key(name);
+        String service = TargetText.key(name);
         if (closed) {
             throw new NoEndpointsException(service, "the resolver is closed");
         }
@@ -252,16 +247,22 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
 
     /**
      * Removes the least recently used service without endpoints and subscriptions, so that requests for non-existent names cannot block
-     * existing services.
+     * existing services. If there is none, it removes a target, because one service has any number of them.
      */
     private void evictUnusedFeed(String wanted) {
         ServiceFeed unused = feeds.values().stream()
-                .filter(feed -> feed.isEmpty() && feed.subscriptions().isEmpty())
-                .min(Comparator.comparingLong(ServiceFeed::lastUsedNanos))
+                .filter(feed -> (feed.isEmpty() || TargetText.maySelect(feed.service()))
+                        && feed.subscriptions().isEmpty())
+                .min(Comparator.comparing(ServiceFeed::isEmpty)
+                        .reversed()
+                        .thenComparingLong(ServiceFeed::lastUsedNanos))
                 .orElseThrow(() -> new NoEndpointsException(
                         wanted,
                         "cannot follow " + wanted + ": already following " + options.maxServices() + " services"));
         remove(unused);
+        if (cache != null && !unused.isEmpty()) {
+            context.runOnContext(v -> cache.save(unused.service(), EndpointList.parse(unused.service(), "{}")));
+        }
     }
 
     private void remove(ServiceFeed feed) {

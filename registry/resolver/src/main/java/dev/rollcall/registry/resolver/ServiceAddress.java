@@ -1,19 +1,21 @@
 package dev.rollcall.registry.resolver;
 
 import dev.rollcall.net.text.Labels;
+import dev.rollcall.net.text.TargetText;
 import io.vertx.core.net.Address;
 
 /**
  * Vert.x address of a service, for {@code RequestOptions.setServer(ServiceAddress.of("orders"))}.
  *
- * @param name the registered name of the service in any case, or its label
+ * @param name the registered name of the service in any case, its label, or a target such as {@code primary.db},
+ *     {@code web:grpc} or {@code db?zone=a}
  */
 public record ServiceAddress(String name) implements Address {
 
     /** Validates the name. */
     public ServiceAddress {
         try {
-            Labels.requireName("service name", name);
+            Labels.requireName("service name", TargetText.withoutParameters(name));
         } catch (IllegalArgumentException e) {
             throw invalid(String.valueOf(e.getMessage()));
         }
@@ -29,9 +31,9 @@ public record ServiceAddress(String name) implements Address {
         return new ServiceAddress(name);
     }
 
-    /** Whether the text is a valid service name. */
+    /** Whether the text is a valid service name or target. The agent validates the parameters. */
     public static boolean isValidName(String name) {
-        return Labels.isName(name);
+        return Labels.isName(TargetText.withoutParameters(name));
     }
 
     @Override

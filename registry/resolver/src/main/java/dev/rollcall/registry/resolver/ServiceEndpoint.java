@@ -1,6 +1,8 @@
 package dev.rollcall.registry.resolver;
 
 import dev.rollcall.net.text.HostNames;
+import dev.rollcall.net.text.Labels;
+import dev.rollcall.net.text.TargetText;
 import io.netty.util.NetUtil;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -13,7 +15,7 @@ import java.util.TreeMap;
 /**
  * An instance that may receive traffic, as reported by an agent.
  *
- * @param service the label of the service if the caller has asked for that; else its registered name
+ * @param service the label or the target that the caller has asked for; else the registered name of the service
  * @param id instance id, unique within the service; used as key by the load balancer
  * @param address host name or IP address
  * @param port 1 to 65535
@@ -76,9 +78,10 @@ public record ServiceEndpoint(
         List<String> tags = json.getJsonArray("tags", new JsonArray()).stream()
                 .map(String::valueOf)
                 .toList();
-        String name = json.getString("name", service);
+        String name = json.getString("name", HostNames.isLabel(service) ? service : nameOf(service, json));
         return new ServiceEndpoint(
-                HostNames.isLabel(service) ? service : name,
+                // The load balancer finds the feed by this text.
+                HostNames.isLabel(service) || !TargetText.key(name).equals(service) ? service : name,
                 json.getString("id", ""),
                 json.getString("address", ""),
                 json.getInteger("port", 0),
@@ -90,6 +93,12 @@ public record ServiceEndpoint(
                 Math.max(1, json.getInteger("weight", DEFAULT_WEIGHT)),
                 name,
                 json.getString("registeredId", json.getString("id", "")));
+    }
+
+    /** Records have no name if it equals the label, and those from agents of 0.2.0 never have one. */
+    private static String nameOf(String target, JsonObject json) {
+        String label = json.getString("service", target);
+        return label.equals(Labels.of(target)) ? target : label;
     }
 
     /** Whether a connection to this remote address is one to the endpoint. */

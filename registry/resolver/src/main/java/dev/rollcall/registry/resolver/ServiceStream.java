@@ -2,6 +2,8 @@ package dev.rollcall.registry.resolver;
 
 import dev.rollcall.net.text.EventStreamParser;
 import dev.rollcall.net.text.Labels;
+import dev.rollcall.net.text.PlainText;
+import dev.rollcall.net.text.TargetText;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClientConnection;
@@ -38,6 +40,9 @@ final class ServiceStream {
     private final Consumer<EndpointList> listener;
 
     private @Nullable HttpClientRequest request;
+    /** The last connection whose agent knows no targets. */
+    private @Nullable HttpClientConnection labelsOnly;
+
     private boolean closed;
     private boolean isOpen;
     private boolean hasList;
@@ -81,7 +86,7 @@ final class ServiceStream {
         }
         RequestOptions get = new RequestOptions()
                 .setMethod(HttpMethod.GET)
-                .setURI("/v1/services/" + Labels.of(service))
+                .setURI(TargetText.path(connection == labelsOnly ? Labels.of(service) : service))
                 .putHeader(HttpHeaders.ACCEPT, EVENT_STREAM);
         connection
                 .request(options.authorize(get))
@@ -143,6 +148,10 @@ final class ServiceStream {
                             + ": set a token that may read the service with RollcallOptions.withToken");
             return;
         }
+        if (response.statusCode() == 400) {
+            response.body().onSuccess(body -> refused(number, connection, body.toString()));
+            return;
+        }
         if (response.statusCode() != 200 || type == null || !type.startsWith(EVENT_STREAM)) {
             reopenLater(connection, "status " + response.statusCode() + ", content type " + type);
             return;
@@ -160,6 +169,20 @@ final class ServiceStream {
             }
         });
         response.endHandler(v -> streamEnded(number, connection, "stream ended"));
+    }
+
+    private void refused(int number, HttpClientConnection connection, String problem) {
+        if (number != streamNumber) {
+            return;
+        }
+        if (connection != labelsOnly && TargetText.needsLabel(problem)) {
+            LOG.warn("service {}: {}", service, TargetText.OLD_AGENT);
+            labelsOnly = connection;
+            disconnected();
+            open(connection);
+        } else {
+            reopenLater(connection, "status 400: " + PlainText.escape(problem));
+        }
     }
 
     private void streamEnded(int number, HttpClientConnection connection, String reason) {

@@ -467,6 +467,45 @@ class RollcallResolverTest {
     }
 
     @Test
+    void eachTargetHasItsOwnListMetricsAndFile(@TempDir Path directory) throws Exception {
+        agent.publish("orders%3Fzone%3Dx", endpoint("a", a).put("name", "Orders"));
+        agent.publish("orders%3Fzone%3DX", endpoint("b", b));
+        RollcallOptions options = options(agent).withCacheDirectory(directory);
+        for (int status : List.of(200, 503)) {
+            agent.status = status;
+            RollcallResolver resolver = create(options);
+            SimpleMeterRegistry registry = new SimpleMeterRegistry();
+            new RollcallMetrics(resolver).bindTo(registry);
+            HttpClient client = resolver.httpClientBuilder().build();
+            assertEquals("a", get(client, "ORDERS?zone=x"));
+            assertEquals("b", get(client, "orders?zone=X"));
+            assertEquals(
+                    "orders", await(resolver.endpoints("orders?zone=X")).get(0).name());
+            until(() -> registry
+                    .find("rollcall.resolver.requests")
+                    .tags("service", "orders?zone=x", "outcome", "responded")
+                    .functionCounters()
+                    .stream()
+                    .anyMatch(counter -> counter.count() == 1));
+            await(resolver.close());
+        }
+    }
+
+    @Test
+    void targetsCannotBlockServicesOrFillTheCache(@TempDir Path directory) throws Exception {
+        agent.publish("blue.orders", endpoint("a", a));
+        agent.publish("orders", endpoint("b", b));
+        RollcallResolver resolver = create(options(agent).withMaxServices(1).withCacheDirectory(directory));
+        HttpClient client = resolver.httpClientBuilder().build();
+        assertEquals("a", get(client, "blue.orders"));
+        assertEquals("b", get(client, "orders"));
+        await(resolver.close());
+        try (Stream<Path> files = Files.list(directory)) {
+            assertEquals(List.of(directory.resolve("orders.endpoints.json")), files.toList());
+        }
+    }
+
+    @Test
     void exportsMetrics() throws Exception {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         agent.publish("orders", endpoint("a", a), endpoint("b", b));

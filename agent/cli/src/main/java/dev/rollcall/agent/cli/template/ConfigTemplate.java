@@ -2,6 +2,8 @@ package dev.rollcall.agent.cli.template;
 
 import dev.rollcall.net.platform.Platform;
 import dev.rollcall.net.text.TextFile;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.Target;
 import freemarker.core.Environment;
 import freemarker.core.ParseException;
 import freemarker.core.TemplateClassResolver;
@@ -134,6 +136,12 @@ final class ConfigTemplate {
             }
             if (name.getAsString().isBlank()) {
                 throw new TemplateModelException("the name of the service is empty");
+            }
+            try {
+                // A list that the agent refuses would look like an outage, and stop all updates.
+                Target.candidates(name.getAsString());
+            } catch (InvalidServiceException e) {
+                throw new TemplateModelException(e.getMessage());
             }
             return list(lists, name.getAsString(), resolve);
         };

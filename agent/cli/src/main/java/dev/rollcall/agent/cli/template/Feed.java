@@ -5,6 +5,7 @@ import dev.rollcall.net.Authority;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.net.text.EventStreamParser;
 import dev.rollcall.net.text.Labels;
+import dev.rollcall.net.text.TargetText;
 import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -79,9 +80,8 @@ final class Feed implements AutoCloseable {
     }
 
     private void follow() {
-        String path = "/v1/services" + (service.equals(NAMES) ? "" : "/" + Labels.of(service));
         for (int agent = 0; !closed; agent = (agent + 1) % agents.size()) {
-            try (InputStream stream = agents.get(agent).open(path)) {
+            try (InputStream stream = open(agents.get(agent))) {
                 read(stream);
             } catch (IOException e) {
                 failed(String.valueOf(e.getMessage()));
@@ -93,6 +93,17 @@ final class Feed implements AutoCloseable {
             } catch (InterruptedException e) {
                 return;
             }
+        }
+    }
+
+    private InputStream open(Feeds.Agent agent) throws IOException {
+        try {
+            return agent.open(service.equals(NAMES) ? "/v1/services" : TargetText.path(service));
+        } catch (IOException e) {
+            if (!TargetText.needsLabel(String.valueOf(e.getMessage()))) {
+                throw e;
+            }
+            return agent.open(TargetText.path(Labels.of(service)));
         }
     }
 
@@ -206,6 +217,7 @@ final class Feed implements AutoCloseable {
         // Agents of 0.2.0 can send the weight 0, which nginx rejects.
         fields.put("weight", Math.max(1, record.number("weight")));
         fields.put("meta", new TreeMap<>(record.textMap("meta")));
+        fields.put("ports", new TreeMap<>(record.object("ports").getMap()));
         return fields;
     }
 }
