@@ -1,12 +1,14 @@
 package dev.rollcall.registry.history;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InstanceUsers;
+import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue;
 import java.util.List;
@@ -44,6 +46,20 @@ class InstanceUsersTest {
         assertEquals("critical ", put(Status.CRITICAL, "carol"));
         assertEquals("draining dave", put(Status.DRAINING, "dave"));
         assertEquals("dave", apply(KEY, "").user());
+    }
+
+    @Test
+    void splitAndItsEndAreOneEventEach() {
+        String key = ServiceRules.key("web");
+        InstanceChange set = apply(key, "{\"split\":{\"canary\":10},\"user\":\"bob\"}");
+        assertEquals("split canary=10 bob", set.type().text() + " " + set.reason() + " " + set.user());
+        HistoryEvent event = HistoryEvent.of(1, 2, false, set);
+        assertEquals("deregistered", event.encode().getString("event"));
+        assertEquals(event, HistoryEvent.decode(event.encode()));
+        assertEquals("the split has ended", apply(key, "").reason());
+
+        assertEquals("carol", apply(key, "{\"split\":{},\"user\":\"carol\"}").user());
+        assertNull(tracker.apply(new KeyValue.Change(new KeyValue.Pair(key, "", 0, ++revision, 0), true)));
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.rollcall.registry.fixture.Records;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Listing;
@@ -123,6 +124,37 @@ class TableModelTest {
         model.apply(10, List.of(new Change(new Pair(Records.key("orders", "a"), "no JSON", 5, 10, 0), false)));
         assertEquals(List.of(), ids("orders"));
         assertEquals(10, index("orders"));
+    }
+
+    @Test
+    void rulesOutlastTheInstancesAndEndWithAListThatLacksThem() {
+        Listings.replace(model, listing(9, rules("orders")), true);
+        model.apply(10, List.of(put("orders", "a", 10)));
+        assertEquals("canary=10", splitOf("orders"));
+
+        assertEquals(Set.of("orders"), Listings.replace(model, listing(12, pair("orders", "a", 10)), true));
+        assertEquals("", splitOf("orders"));
+        assertEquals(12, index("orders"));
+        assertEquals(0, model.ignoredRecords());
+    }
+
+    @Test
+    void rulesOfOneUserCannotDisplaceThoseOfAnother() {
+        model.setMaxBytes(1 << 20);
+        for (int i = 0; i < 2_000; i++) {
+            model.apply(9, List.of(new Change(rules("team-" + i), false)));
+        }
+        model.apply(10, List.of(new Change(rules("orders"), false)));
+        assertEquals("canary=10", splitOf("orders"));
+        assertEquals("", splitOf("team-1999"));
+    }
+
+    private String splitOf(String service) {
+        return model.snapshot().service(service).rules().split().toString();
+    }
+
+    private static Pair rules(String service) {
+        return new Pair(ServiceRules.key(service), "{\"split\":{\"canary\":10}}", 9, 9, 0);
     }
 
     private List<String> ids(String service) {

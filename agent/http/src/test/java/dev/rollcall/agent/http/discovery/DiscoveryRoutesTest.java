@@ -87,6 +87,32 @@ class DiscoveryRoutesTest {
     }
 
     @Test
+    void selectsSubsetsAndNamesUnknownParameters() {
+        agent.start().put("orders", "o1", Status.PASSING, Map.of("k", "v"));
+        agent.put("orders", "o2", Status.PASSING);
+        for (String path : List.of(
+                "services/v1.orders?all=true&meta=k=v",
+                "services/orders%3Fmeta=k?all=true",
+                "instances?zone=a&meta=k")) {
+            assertEquals(List.of("o1"), ids(agent.get("/v1/" + path)), path);
+            assertNull(agent.get("/v1/" + path).headers().get("X-Rollcall-Unknown-Parameters"), path);
+        }
+        assertEquals(List.of(), ids(agent.get("/v1/services/v2.orders?all=true")));
+        assertEquals(
+                "tags%0A", agent.get("/v1/services/orders?tags%0a=v2").headers().get("X-Rollcall-Unknown-Parameters"));
+    }
+
+    @Test
+    void filterDoesNotChangeTheShareOfAnInstance() {
+        agent.start().put("orders", "o1", Status.PASSING);
+        agent.put("orders", "o2", Status.PASSING);
+        for (String path : List.of("/v1/instances?", "/v1/services/orders?all=true&")) {
+            JsonArray found = agent.get(path + "filter=id==o1").json().getJsonArray("instances");
+            assertEquals(50.0, found.getJsonObject(0).getDouble("share"), path);
+        }
+    }
+
+    @Test
     void listsTargetsForPrometheus() {
         agent.start().put("orders", "o1", Status.CRITICAL, Map.of("team.name", "a"));
         Response response = agent.get("/v1/prometheus/targets");

@@ -280,6 +280,8 @@ class OpenApiIT {
                         "GET /dns-query?dns=x",
                         "POST /dns-query x",
                         "POST /v1/agent/drain []",
+                        "PUT /v1/services/web/split {'split':{'a':60,'b':50},'force':true}",
+                        "GET /v1/services/web:a?port=b",
                         "POST /v1/agent/reload {'file':'x'}",
                         "POST /v1/agent/handover {'for':'2h'}",
                         "POST /v1/external {'service':'web'}",
@@ -296,6 +298,7 @@ class OpenApiIT {
                 409,
                 List.of(
                         "POST /v1/external {'service':'web','id':'" + owned + "','address':'127.0.0.1','port':80}",
+                        "PUT /v1/services/web/split {'split':{'misspelt':10}}",
                         "DELETE /v1/external/web/" + owned),
                 413,
                 List.of("POST /v1/agent/drain " + "x".repeat(17_000), "POST /dns-query " + "x".repeat(5_000)));

@@ -1,0 +1,87 @@
+package dev.rollcall.registry.table;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.net.text.Labels;
+import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.Target;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+class TargetsTest {
+    private final Targets targets = new Targets(1_000);
+    private final Map<String, EndpointListener> listeners = new HashMap<>();
+    private final List<String> events = new ArrayList<>();
+
+    private Subscription follow(String text) {
+        return targets.subscribe(
+                Target.candidates(text),
+                (service, listener) -> {
+                    listeners.put(service, listener);
+                    return () -> listeners.remove(service);
+                },
+                (target, view, reset) ->
+                        events.add(view.endpoints().stream().map(Instance::id).collect(Collectors.joining())));
+    }
+
+    /** Each instance has its id as a tag. */
+    private static ServiceView view(String name, String... ids) {
+        return ServiceView.of(
+                Labels.of(name),
+                1,
+                List.of(ids).stream()
+                        .map(id -> Instance.builder(Labels.of(name), id, new AgentIdentity("n1", 1))
+                                .address("10.0.0.1", 80)
+                                .tags(List.of(id))
+                                .build())
+                        .toList());
+    }
+
+    private void publish(String name, String... ids) {
+        Objects.requireNonNull(listeners.get(Labels.of(name))).changed(view(name, ids), false);
+    }
+
+    @Test
+    void subscriberSeesOnlyChangesOfItsSubsetAndPrefersARegisteredName() {
+        follow("primary.db");
+        publish("db", "primary");
+        assertEquals(List.of(), events);
+        publish("primary.db");
+        publish("db", "primary", "standby");
+        publish("db", "standby");
+        publish("primary.db", "named");
+        publish("db", "primary");
+        assertEquals(List.of("primary", "", "named"), events);
+    }
+
+    @Test
+    void limitRefusesOnlyNewSubsets() {
+        List<Subscription> open = List.of(follow("a.db"), follow("a.db"), follow("web"));
+        assertThrows(Targets.LimitException.class, () -> follow("b.db"));
+        open.forEach(Subscription::close);
+        open.forEach(Subscription::close);
+        assertEquals(0, targets.bytes());
+        assertEquals(Map.of(), listeners);
+    }
+
+    @Test
+    void heldServiceIsFoundWhileOtherNamesCannotBeLoaded() {
+        Function<String, Future<Lookup.Found>> find = name -> name.equals("db")
+                ? Future.succeededFuture(new Lookup.Found(view("db", "a", "b"), new Lookup.Version(0, 1, 1), false))
+                : Future.failedFuture(new Lookup.NotLoadedException());
+        assertEquals(
+                view("db", "a"),
+                Targets.find(Target.candidates("a.db"), find).result().view());
+        assertTrue(Targets.find(Target.candidates("a.web"), find).failed());
+    }
+}

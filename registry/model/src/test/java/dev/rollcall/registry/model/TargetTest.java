@@ -1,0 +1,59 @@
+package dev.rollcall.registry.model;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import dev.rollcall.net.text.Labels;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+
+class TargetTest {
+    private static List<String> meanings(String text) {
+        return Target.candidates(text).stream().skip(1).map(Target::toString).toList();
+    }
+
+    @Test
+    void longerNamesComeFirst() {
+        assertEquals(List.of(Target.of("db")), Target.candidates("DB"));
+        assertEquals(Target.of("a.b.db"), Target.candidates("a.b.db").get(0));
+        assertEquals(List.of(Labels.of("b.db") + "?tag=a", "db?tag=a&tag=b"), meanings("a.b.db"));
+        assertEquals(List.of("web?port=grpc"), meanings("web:GRPC"));
+        assertEquals(List.of("db?tag=v1.2&zone=a&meta=k%3Dv"), meanings("db?meta=k=v&zone=a&tag=v1.2"));
+    }
+
+    @Test
+    void missingTagOrPortIsNeverTheWholeService() {
+        for (String text : List.of(".db", "db.", "db:", "db:5432", "a..db", "db?")) {
+            assertEquals(List.of(), meanings(text), text);
+        }
+    }
+
+    @Test
+    void invalidParametersAreRefused() {
+        for (String text : List.of("db?tags=a", "db:a?port=b", "db?tag=%", "db?" + "tag=a&".repeat(65))) {
+            assertThrows(InvalidServiceException.class, () -> Target.candidates(text), text);
+        }
+    }
+
+    @Test
+    void instanceHasToMeetAllConditions() {
+        Instance one = Instance.builder("db", "a", new AgentIdentity("n1", 1))
+                .address("10.0.0.1", 80)
+                .zone("a")
+                .tags(List.of("Primary", "v2"))
+                .meta(Map.of("k", "v=w"))
+                .details(InstanceDetails.NONE.withAttributes(ServiceAttributes.NONE.withPorts(Map.of("grpc", 90))))
+                .build();
+        Function<String, List<Integer>> ports =
+                query -> Target.candidates("db?" + query).get(1).select(List.of(one)).stream()
+                        .map(Instance::port)
+                        .toList();
+        assertEquals(List.of(80), ports.apply("tag=primary&tag=v2&zone=b&zone=a&meta=k=v=w&meta=k"));
+        assertEquals(List.of(90), ports.apply("port=grpc"));
+        for (String query : List.of("tag=v2&tag=v3", "tag=", "zone=", "meta=k=v", "meta=", "port=http")) {
+            assertEquals(List.of(), ports.apply(query), query);
+        }
+    }
+}
