@@ -9,6 +9,7 @@ import dev.rollcall.registry.local.StoreWriter;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckSummary;
+import dev.rollcall.registry.model.CheckTags;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceOverride;
@@ -340,7 +341,8 @@ public class ExternalServices {
                         : check)
                 .toList();
         boolean doubted = instance.status() == Status.PASSING && !checks.equals(details.checks());
-        return instance.withStatus(doubted ? Status.WARNING : instance.status())
+        return CheckTags.without(instance)
+                .withStatus(doubted ? Status.WARNING : instance.status())
                 .withDetails(details.withReason(UNCHECKED).withChecks(checks));
     }
 

@@ -7,6 +7,7 @@ import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckSummary;
+import dev.rollcall.registry.model.CheckTags;
 import dev.rollcall.registry.model.CheckTls;
 import dev.rollcall.registry.model.DefinitionJson;
 import dev.rollcall.registry.model.Footprint;
@@ -213,6 +214,9 @@ public record ExternalService(
         InstanceDetails earlier = stored == null ? InstanceDetails.NONE : stored.details();
         List<CheckSummary> checks = new ArrayList<>();
         for (CheckDefinition check : definition.checks()) {
+            if (check.setsTag()) {
+                continue;
+            }
             Optional<CheckSummary> known = earlier.checks().stream()
                     .filter(summary -> summary.id().equals(check.id()))
                     .findFirst();
@@ -237,16 +241,18 @@ public record ExternalService(
                 ? Status.DRAINING
                 : host.worst(HealthChecks.worst(
                         checks.stream().map(CheckSummary::status).toList()));
+        Instance tagged = CheckTags.apply(
+                Instance.of(definition, status, new AgentIdentity(node, 0)),
+                tag -> stored != null && CheckTags.continues(stored, definition, tag));
         return earlier.override()
-                .applyTo(Instance.of(definition, status, new AgentIdentity(node, 0))
-                        .withDetails(new InstanceDetails(
-                                stored != null && stored.status() == status ? earlier.reason() : "",
-                                checks,
-                                definition.attributes(),
-                                nodeAddress,
-                                InstanceUsers.of(user, earlier.users().drain()),
-                                InstanceOverride.NONE,
-                                InstanceOrigin.EXTERNAL,
-                                host.encoded())));
+                .applyTo(tagged.withDetails(new InstanceDetails(
+                        stored != null && stored.status() == status ? earlier.reason() : "",
+                        checks,
+                        definition.attributes(),
+                        nodeAddress,
+                        InstanceUsers.of(user, earlier.users().drain()),
+                        InstanceOverride.NONE,
+                        InstanceOrigin.EXTERNAL,
+                        host.encoded())));
     }
 }

@@ -4,6 +4,7 @@ import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.check.CheckView;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.CheckTags;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -272,7 +273,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         wrong.removeIf(key -> leases.stream().noneMatch(lease -> key.isAttachedTo(lease.id())));
         if (stored != null
                 && stored.isEndpoint()
-                && (unhealthy || !stored.hostPort().equals(wanted.hostPort()))) {
+                && (unhealthy || hasMoved(stored, wanted) || CheckTags.isAnyLost(stored, wanted))) {
             wrong.addAll(List.of(keys.instance(), keys.endpoint()));
         }
         return (wrong.isEmpty() ? Future.succeededFuture(0L) : delete(wrong)).compose(revision -> {
@@ -282,6 +283,11 @@ final class InstanceReconciler implements SharedLease.Holder {
             }
             return Future.failedFuture(cause);
         });
+    }
+
+    private static boolean hasMoved(Instance stored, Instance wanted) {
+        return !stored.hostPort().equals(wanted.hostPort())
+                || !wanted.ports().entrySet().containsAll(stored.ports().entrySet());
     }
 
     private Future<Long> delete(List<InstanceKeys.TrackedKey> wrong) {
@@ -379,12 +385,12 @@ final class InstanceReconciler implements SharedLease.Holder {
             loggedStatus = null;
             LOG.warn("{}: instance record was deleted from the store, registering again", this);
         }
+        // Two primaries are worse than none, so a lost tag does not wait for the other checks.
+        boolean waits = goal == Goal.PRELIMINARY && (stored == null || !CheckTags.isAnyLost(stored, wanted));
         if (isExternal()) {
-            return goal == Goal.PRELIMINARY && awaitsProbes(stored, wanted, request)
-                    ? Future.succeededFuture()
-                    : write(wanted, null, 0);
+            return waits && awaitsProbes(stored, wanted, request) ? Future.succeededFuture() : write(wanted, null, 0);
         }
-        return writeUnderLease(wanted, goal == Goal.PRELIMINARY ? stored : null);
+        return writeUnderLease(wanted, waits ? stored : null);
     }
 
     /** An external record says more than a checker without results knows. A missing one may have been deleted as dead. */

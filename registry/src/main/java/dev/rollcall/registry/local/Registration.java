@@ -11,6 +11,7 @@ import dev.rollcall.registry.local.InstanceReconciler.Goal;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.CheckTags;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.Instance;
@@ -443,7 +444,7 @@ final class Registration implements InstanceReconciler.Desired {
         Status status = modes.isDraining() ? Status.DRAINING : node.worst(checks.status());
         // Every reader of the service sees the record, but targets and outputs of checks are for its owners.
         boolean open = !shared.user().exists();
-        Instance own = Instance.of(definition, status, agent)
+        Instance own = CheckTags.apply(Instance.of(definition, status, agent), checks::passes)
                 .withDetails(new InstanceDetails(
                         modes.nextReason(status, checkReason(open)),
                         open ? checks.summaries() : checks.summariesWithoutTargets(),
@@ -488,6 +489,7 @@ final class Registration implements InstanceReconciler.Desired {
             modes.takeOver(earlier);
         }
         checks.restore(earlier.details().checks());
+        checks.takeOverTags(tag -> CheckTags.continues(earlier, definition, tag));
         statusChanged();
     }
 

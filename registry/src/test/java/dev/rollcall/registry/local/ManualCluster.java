@@ -51,6 +51,9 @@ public final class ManualCluster implements AutoCloseable {
     /** What each probe finds. */
     public CheckResult probeResult = new CheckResult(Outcome.PASS, "connected");
 
+    /** What the probes of checks with a tag find instead. */
+    public Outcome tagOutcome = Outcome.PASS;
+
     /** Of the agents that start from now on. */
     Duration drainDelay = Duration.ZERO;
 
@@ -85,7 +88,8 @@ public final class ManualCluster implements AutoCloseable {
                 public Probe of(CheckDefinition check) {
                     return () -> {
                         probes++;
-                        return Future.succeededFuture(probeResult);
+                        return Future.succeededFuture(
+                                check.setsTag() ? new CheckResult(tagOutcome, "role") : probeResult);
                     };
                 }
             };

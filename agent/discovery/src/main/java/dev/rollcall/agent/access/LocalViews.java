@@ -33,7 +33,10 @@ public final class LocalViews {
         List<CheckView> checks = local.checks().stream()
                 .map(check -> new CheckView(
                         check.id(),
-                        new CheckView.Description(check.description().name(), ""),
+                        new CheckView.Description(
+                                check.description().name(),
+                                "",
+                                check.description().tag()),
                         check.type(),
                         "",
                         check.timing(),

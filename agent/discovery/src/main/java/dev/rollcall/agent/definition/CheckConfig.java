@@ -32,7 +32,8 @@ public final class CheckConfig {
     private static final Pattern URL_WITH_PATH = Pattern.compile("(?i)https?://[^/?#]+[/?#].*");
 
     private static final List<String> TYPES = List.of("http", "tcp", "grpc", "command", "ttl");
-    private static final List<String> COMMON = List.of("id", "name", "notes", "deregister-after", "initial-status");
+    private static final List<String> COMMON =
+            List.of("id", "name", "notes", "tag", "deregister-after", "initial-status");
     private static final List<String> PROBE = List.of("interval", "timeout", "rise", "fall");
     private static final List<String> TLS = List.of("ca-file", "tls-verify");
     private static final List<String> HTTP = List.of("method", "headers", "body", "status", "follow-redirects");
@@ -136,6 +137,8 @@ public final class CheckConfig {
         try {
             CheckDefinition.Builder check = CheckDefinition.of(
                     action(mapping, type, warning -> warnings.accept(mapping.place() + ": " + warning)));
+            // An empty tag is an error, because the check would decide the status.
+            check.tag(given.value("tag", "", text -> text));
             if (mapping.value("heartbeat", false, Values::bool)) {
                 // Any limit starts the timer, whose time is the TTL of the heartbeat.
                 check.deregisterAfter(CheckDefinition.MIN_DEREGISTER_AFTER);
@@ -242,7 +245,7 @@ public final class CheckConfig {
                         entry.read(text -> Values.word(text, "starting", "passing", "warning", "critical"))));
             case "deregister-after" -> check.deregisterAfter(entry.read(Values::duration));
             default -> {
-                // Already read: it belongs to the action.
+                // Already read: the tag, or a part of the action.
             }
         }
     }

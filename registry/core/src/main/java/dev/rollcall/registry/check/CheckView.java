@@ -50,7 +50,7 @@ public record CheckView(
 
     /** Returns the check as responses contain it. */
     public JsonObject toJson() {
-        return new JsonObject()
+        return (description.tag().isEmpty() ? new JsonObject() : JsonObject.of("tag", description.tag()))
                 .put("type", type.text())
                 .put("target", target)
                 .put("status", status.text())
@@ -59,8 +59,12 @@ public record CheckView(
                 .put("problem", problem);
     }
 
-    /** Display name and free text of a check. Both may be empty. */
-    public record Description(String name, String notes) {}
+    /** Display name, free text and {@link CheckDefinition#tag} of a check. All may be empty. */
+    public record Description(String name, String notes, String tag) {
+        public Description(String name, String notes) {
+            this(name, notes, "");
+        }
+    }
 
     /** Time between two probes, and the timeout of a probe. */
     public record Timing(Duration interval, Duration timeout) {}

@@ -281,7 +281,9 @@ final class HealthCheck {
         return new CheckView(
                 definition.id(),
                 new CheckView.Description(
-                        PlainText.escape(definition.name()), CheckResult.escapeLines(definition.notes())),
+                        PlainText.escape(definition.name()),
+                        CheckResult.escapeLines(definition.notes()),
+                        PlainText.escape(definition.tag())),
                 definition.type(),
                 PlainText.escape(definition.action().publicTarget()),
                 new CheckView.Timing(definition.interval(), definition.timeout()),
@@ -335,9 +337,12 @@ final class HealthCheck {
     }
 
     private CheckState stateAfter(Outcome outcome) {
-        CheckState next =
-                state.after(outcome == Outcome.REFUSED && !definition.refusedIsCritical() ? Outcome.FAIL : outcome);
-        if (resumed && next.status() == Status.STARTING) {
+        // Exit code 1 and HTTP 429 are how a command and Vault say that they do not have a role.
+        boolean fails = outcome == Outcome.WARN
+                ? definition.setsTag()
+                : outcome == Outcome.REFUSED && !definition.refusedIsCritical();
+        CheckState next = state.after(fails ? Outcome.FAIL : outcome);
+        if ((resumed || definition.setsTag()) && next.status() == Status.STARTING) {
             return next.with(Status.CRITICAL);
         }
         boolean warns = definition.warnAfter() > 0 && next.consecutive() >= definition.warnAfter();
@@ -349,7 +354,12 @@ final class HealthCheck {
     private void apply(CheckResult result, CheckState next) {
         Status before = status();
         boolean changed = set(result, next);
-        logReason(result, before);
+        if (!definition.setsTag()) {
+            logReason(result, before);
+        } else if (status() != before) {
+            String verdict = status() == Status.PASSING ? "passes" : "does not pass";
+            LOG.info("{} {} for the tag {}: {}", this, verdict, PlainText.escape(definition.tag()), result.summary());
+        }
         if (changed) {
             onStatus.run();
         }

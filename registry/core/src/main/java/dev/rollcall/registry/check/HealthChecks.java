@@ -17,12 +17,14 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The health checks of one instance, which can change while they run. Their combined status is the worst status of any
- * check. Confined to its loop.
+ * check without a tag. Confined to its loop.
  */
 @SuppressWarnings("InlineMeSuggester")
 public final class HealthChecks {
@@ -85,7 +87,8 @@ public final class HealthChecks {
             HealthCheck running = continued.get(definition.id());
             if (running == null) {
                 Status initial = definition.initialStatus();
-                after.add(create(definition, healthy && keepTraffic.contains(initial) ? Status.PASSING : initial));
+                boolean keeps = healthy && keepTraffic.contains(initial) && !definition.setsTag();
+                after.add(create(definition, keeps ? Status.PASSING : initial));
             } else {
                 running.change(newInstance, definition);
                 after.add(running);
@@ -124,8 +127,11 @@ public final class HealthChecks {
         return continued;
     }
 
-    /** A default id is only a position, so another name or type there is another check. */
+    /** A default id is only a position, so another name or type there is another check. A tag needs a pass of its own target. */
     private static boolean isAnother(CheckDefinition running, CheckDefinition next) {
+        if (running.setsTag() || next.setsTag()) {
+            return !running.tag().equals(next.tag()) || !running.action().equals(next.action());
+        }
         return next.id().startsWith("service:")
                 && (running.type() != next.type() || !running.name().equals(next.name()));
     }
@@ -190,7 +196,7 @@ public final class HealthChecks {
      * status nor a report.
      */
     public void restore(List<CheckSummary> stored) {
-        for (HealthCheck check : checks) {
+        for (HealthCheck check : ofStatus().toList()) {
             for (CheckSummary summary : stored) {
                 Status status = summary.status();
                 if (summary.id().equals(check.id()) && (status.getsTraffic() || status == Status.CRITICAL)) {
@@ -204,11 +210,32 @@ public final class HealthChecks {
     /** Continues the probes of another agent: a status changes only after as many results as if that agent had gone on. */
     @API(status = API.Status.INTERNAL)
     public void takeOver(List<CheckSummary> stored) {
-        for (HealthCheck check : checks) {
+        for (HealthCheck check : ofStatus().toList()) {
             stored.stream()
                     .filter(summary -> summary.id().equals(check.id()) && summary.status() != Status.DRAINING)
                     .forEach(check::takeOver);
         }
+    }
+
+    /** Keeps the tags that the record of an earlier run or checker has, until the first result of their probes. */
+    @API(status = API.Status.INTERNAL)
+    public void takeOverTags(Predicate<String> stored) {
+        checks.stream()
+                .filter(check -> check.definition().setsTag()
+                        && stored.test(check.definition().tag()))
+                .forEach(check -> check.takeOver(new CheckSummary(check.id(), "", "", Status.PASSING)));
+    }
+
+    /** Whether all checks with this tag pass. */
+    @API(status = API.Status.INTERNAL)
+    public boolean passes(String tag) {
+        return checks.stream()
+                .filter(check -> check.definition().tag().equalsIgnoreCase(tag))
+                .allMatch(check -> check.status() == Status.PASSING);
+    }
+
+    private Stream<HealthCheck> ofStatus() {
+        return checks.stream().filter(check -> !check.definition().setsTag());
     }
 
     /** Lets the first result of each probe decide, for an instance that is not new but whose last status is unknown. */
@@ -222,7 +249,7 @@ public final class HealthChecks {
      * passed since the start; null if there is none.
      */
     public @Nullable Duration deregisterAfter() {
-        return checks.stream()
+        return ofStatus()
                 .map(HealthCheck::deregisterAfter)
                 .filter(Objects::nonNull)
                 .min(Comparator.naturalOrder())
@@ -231,12 +258,12 @@ public final class HealthChecks {
 
     /** Whether each check has had a conclusive result, so that {@link #status} is meaningful. */
     public boolean conclusive() {
-        return checks.stream().allMatch(HealthCheck::conclusive);
+        return ofStatus().allMatch(HealthCheck::conclusive);
     }
 
     /** Whether the results of a check allow no traffic, whatever those of the others will be. */
     public boolean failed() {
-        return checks.stream().anyMatch(HealthCheck::failed);
+        return ofStatus().anyMatch(HealthCheck::failed);
     }
 
     /** @deprecated use {@link #conclusive} */
@@ -253,14 +280,7 @@ public final class HealthChecks {
 
     /** Returns the worst status of any check; passing if there is none. */
     public Status status() {
-        for (Status status : WORST_FIRST) {
-            for (HealthCheck check : checks) {
-                if (check.status() == status) {
-                    return status;
-                }
-            }
-        }
-        return Status.PASSING;
+        return worst(ofStatus().map(HealthCheck::status).toList());
     }
 
     /** Returns why the status is not passing; empty if it is. Changes only with the status and the first results. */
@@ -268,7 +288,7 @@ public final class HealthChecks {
         Status worst = status();
         return worst == Status.PASSING
                 ? ""
-                : checks.stream()
+                : ofStatus()
                         .filter(check -> check.status() == worst)
                         .map(HealthCheck::reason)
                         .filter(reason -> !reason.isEmpty())
@@ -276,22 +296,22 @@ public final class HealthChecks {
                         .orElse("");
     }
 
-    /** Returns the status of each check for the instance record. */
+    /** Returns the status of each check for the instance record. Clients judge by these, so checks with a tag are left out. */
     public List<CheckSummary> summaries() {
-        return checks.stream().map(check -> check.summary(true)).toList();
+        return ofStatus().map(check -> check.summary(true)).toList();
     }
 
     /** Like {@link #summaries}, but a check without a name is not named after its target. */
     @API(status = API.Status.INTERNAL)
     public List<CheckSummary> summariesWithoutTargets() {
-        return checks.stream().map(check -> check.summary(false)).toList();
+        return ofStatus().map(check -> check.summary(false)).toList();
     }
 
     /** Like {@link #reason}, but without the target and the output. */
     @API(status = API.Status.INTERNAL)
     public String reasonWithoutOutput() {
         Status worst = status();
-        return checks.stream()
+        return ofStatus()
                 .filter(check -> worst != Status.PASSING
                         && check.status() == worst
                         && !check.reason().isEmpty())
@@ -307,8 +327,11 @@ public final class HealthChecks {
         return checks.stream().map(check -> check.ofNode(withOutputs)).toList();
     }
 
-    /** Returns the state of each check. */
+    /** Returns the state of each check: those of {@link #summaries} in that order, and then those with a tag. */
     public List<CheckView> views() {
-        return checks.stream().map(HealthCheck::view).toList();
+        return checks.stream()
+                .sorted(Comparator.comparing(check -> check.definition().setsTag()))
+                .map(HealthCheck::view)
+                .toList();
     }
 }

@@ -2,6 +2,7 @@ package dev.rollcall.registry.table;
 
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.model.BudgetShares;
+import dev.rollcall.registry.model.CheckTags;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.table.ServiceLosses.Loss;
@@ -341,7 +342,8 @@ final class MassLossProtection {
     }
 
     private static Instance suspect(Instance instance) {
-        return instance.withStatus(Status.SUSPECT)
+        return CheckTags.without(instance)
+                .withStatus(Status.SUSPECT)
                 .withDetails(instance.details().withReason("its registration expired together with others"));
     }
 }

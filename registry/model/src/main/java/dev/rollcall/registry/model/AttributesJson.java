@@ -1,7 +1,9 @@
 package dev.rollcall.registry.model;
 
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.LinkedHashMap;
+import java.util.List;
 
 /**
  * Encodes {@link ServiceAttributes} in lookups, records and definitions.
@@ -21,13 +23,23 @@ final class AttributesJson {
 
     /** Adds the fields of records and definitions, except {@code consul}. */
     static JsonObject store(ServiceAttributes attributes, JsonObject json) {
+        if (!attributes.checkTags().isEmpty()) {
+            json.put("checkTags", new JsonArray(attributes.checkTags()));
+        }
         return attributes.addressInherited() ? json.put("addressInherited", true) : json;
     }
 
     /** Reads the result of {@link #store}. Programs that write records themselves may have given a field another type. */
     static ServiceAttributes read(JsonObject json) {
+        List<String> checkTags = json.getValue("checkTags") instanceof JsonArray tags
+                ? tags.stream()
+                        .limit(ServiceDefinition.MAX_CHECKS)
+                        .map(String::valueOf)
+                        .toList()
+                : List.of();
         return ServiceAttributes.NONE
                 .withAddressInherited(Boolean.TRUE.equals(json.getValue("addressInherited")))
+                .withCheckTags(checkTags)
                 .withPorts(NamedPorts.usable(json.getValue("ports")));
     }
 

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  *     ever
  * @param refusedIsCritical whether one refused connection counts as {@code fall} failures
  * @param warnAfter consecutive failures that change the status from passing to warning; 0 for none
+ * @param tag the tag that the instance has while this check passes; empty for a check that decides the status instead
  */
 @SuppressWarnings("InlineMeSuggester")
 public record CheckDefinition(
@@ -33,7 +34,8 @@ public record CheckDefinition(
         Status initialStatus,
         @Nullable Duration deregisterAfter,
         boolean refusedIsCritical,
-        int warnAfter) {
+        int warnAfter,
+        String tag) {
     public static final Duration DEFAULT_INTERVAL = Duration.ofSeconds(2);
     public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(1);
     /** Commands take longer to start than a connection. */
@@ -49,6 +51,7 @@ public record CheckDefinition(
     private static final Duration MAX_DEREGISTER_AFTER = Duration.ofDays(3_650);
     private static final int MAX_COUNT = 100_000;
     private static final int MAX_TEXT = 512;
+    private static final int MAX_TAG = 255;
     private static final int MAX_NOTES = 4_096;
 
     /**
@@ -71,6 +74,11 @@ public record CheckDefinition(
         requireText("id", id, MAX_TEXT);
         requireText("name", name, MAX_TEXT);
         requireText("notes", notes, MAX_NOTES);
+        requireText("tag", tag, MAX_TAG);
+        if (!tag.isEmpty() && (deregisterAfter != null || initialStatus.getsTraffic())) {
+            throw new InvalidServiceException(
+                    "a check with a tag only sets that tag, from its first pass: remove deregister-after, heartbeat and initial-status");
+        }
         requireDuration("check interval", interval, MAX_INTERVAL);
         requireDuration("check timeout", timeout, MAX_TIMEOUT);
         requireCount("check rise", rise);
@@ -89,6 +97,36 @@ public record CheckDefinition(
             throw new InvalidServiceException(
                     "deregister-after of " + deregisterAfter.toSeconds() + "s is out of range: use 1m to 87600h");
         }
+    }
+
+    /** Creates a check that decides the status. */
+    public CheckDefinition(
+            String id,
+            String name,
+            String notes,
+            CheckAction action,
+            Duration interval,
+            Duration timeout,
+            int rise,
+            int fall,
+            Status initialStatus,
+            @Nullable Duration deregisterAfter,
+            boolean refusedIsCritical,
+            int warnAfter) {
+        this(
+                id,
+                name,
+                notes,
+                action,
+                interval,
+                timeout,
+                rise,
+                fall,
+                initialStatus,
+                deregisterAfter,
+                refusedIsCritical,
+                warnAfter,
+                "");
     }
 
     /** Creates a check without a warning after failures. Unless {@code fall} is the default, it counts refusals too. */
@@ -183,6 +221,7 @@ public record CheckDefinition(
                 .id(id)
                 .name(name)
                 .notes(notes)
+                .tag(tag)
                 .interval(interval)
                 .timeout(timeout)
                 .rise(rise)
@@ -215,6 +254,11 @@ public record CheckDefinition(
     @Deprecated(since = "0.2.0")
     public CheckDefinition withFall(int newFall) {
         return toBuilder().fall(newFall).build();
+    }
+
+    /** Whether the check decides a {@link #tag} instead of the status. */
+    public boolean setsTag() {
+        return !tag.isEmpty();
     }
 
     public CheckAction.Type type() {
@@ -252,6 +296,7 @@ public record CheckDefinition(
         private String id = "";
         private String name = "";
         private String notes = "";
+        private String tag = "";
         private Duration interval = DEFAULT_INTERVAL;
         private Duration timeout;
         private int rise = DEFAULT_RISE;
@@ -284,6 +329,12 @@ public record CheckDefinition(
         public Builder notes(String newNotes) {
             notes = newNotes;
             return this;
+        }
+
+        /** Lets the check decide a tag. Each single result then counts, unless {@link #rise} or {@link #fall} is called afterwards. */
+        public Builder tag(String newTag) {
+            tag = newTag;
+            return tag.isEmpty() ? this : rise(1).fall(1);
         }
 
         public Builder interval(Duration newInterval) {
@@ -364,7 +415,8 @@ public record CheckDefinition(
                     initialStatus,
                     deregisterAfter,
                     refusedIsCritical,
-                    warnAfter);
+                    warnAfter,
+                    tag);
         }
     }
 }

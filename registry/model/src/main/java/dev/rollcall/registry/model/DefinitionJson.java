@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +20,9 @@ public final class DefinitionJson {
 
     public static JsonObject encode(ServiceDefinition service) {
         JsonArray checks = new JsonArray();
-        service.checks().forEach(check -> checks.add(encode(check)));
+        // Among the checks, agents of 0.2.0 would let these decide the status.
+        JsonArray tagChecks = new JsonArray();
+        service.checks().forEach(check -> (check.setsTag() ? tagChecks : checks).add(encode(check)));
         JsonObject json = new JsonObject()
                 .put("name", service.name())
                 .put("id", service.id())
@@ -33,7 +36,8 @@ public final class DefinitionJson {
                 .put("checks", checks)
                 .put("portCheck", service.portCheck())
                 .put("consul", AttributesJson.consulText(service.attributes()));
-        return AttributesJson.store(service.attributes(), json);
+        return AttributesJson.store(
+                service.attributes(), tagChecks.isEmpty() ? json : json.put("tagChecks", tagChecks));
     }
 
     /** @throws InvalidServiceException if a field is missing or invalid */
@@ -49,14 +53,16 @@ public final class DefinitionJson {
                 json.texts("tags"),
                 json.textMap("meta"),
                 json.number("ttl"),
-                json.objects("checks", DefinitionJson::decodeCheck),
+                Stream.of("checks", "tagChecks")
+                        .flatMap(list -> json.objects(list, DefinitionJson::decodeCheck).stream())
+                        .toList(),
                 json.flag("portCheck"),
                 AttributesJson.withConsul(AttributesJson.read(encoded), json.text("consul")));
     }
 
     public static JsonObject encode(CheckDefinition check) {
         Duration deregisterAfter = check.deregisterAfter();
-        return new JsonObject()
+        return (check.setsTag() ? JsonObject.of("tag", check.tag()) : new JsonObject())
                 .put("id", check.id())
                 .put("name", check.name())
                 .put("notes", check.notes())
@@ -77,6 +83,7 @@ public final class DefinitionJson {
                 .id(json.text("id"))
                 .name(json.text("name"))
                 .notes(json.text("notes"))
+                .tag(json.text("tag"))
                 .interval(Duration.ofMillis(json.longNumber("intervalMs")))
                 .timeout(Duration.ofMillis(json.longNumber("timeoutMs")))
                 .rise(json.number("rise"))

@@ -99,7 +99,7 @@ public final class Footprint {
     }
 
     private static long unshared(ServiceAttributes attributes) {
-        return of(attributes.ports().keySet(), Map.of());
+        return of(attributes.ports().keySet(), Map.of()) + of(attributes.checkTags(), Map.of());
     }
 
     private static long of(InstanceUsers users) {

@@ -140,16 +140,17 @@ public record InstanceOverride(Map<Part, Origin> parts, int weight, List<String>
                 : Collections.max(new TreeMap<>(parts).values(), Comparator.comparing(Origin::since));
     }
 
-    /** Returns an instance with this override, its weight and its tags. The status stays. */
+    /** Returns an instance with this override, its weight and its tags. The status and the {@link CheckTags} stay. */
     public Instance applyTo(Instance own) {
         ServiceAttributes attributes = own.details().attributes();
         StatusWeights weights = attributes.weights();
         if (weight != 0 && weights != null) {
             attributes = attributes.withWeights(weights.overriddenBy(weight));
         }
+        List<String> all = CheckTags.merged(tags, attributes.checkTags(), own::hasTag);
         return own.toBuilder()
                 // No agent would accept a record above the limit.
-                .tags(parts.containsKey(Part.TAGS) && ServiceLimits.fitTogether(tags, own.meta()) ? tags : own.tags())
+                .tags(parts.containsKey(Part.TAGS) && ServiceLimits.fitTogether(all, own.meta()) ? all : own.tags())
                 .weight(weight == 0 ? own.weight() : weight)
                 .details(own.details().withAttributes(attributes).withOverride(this))
                 .build();

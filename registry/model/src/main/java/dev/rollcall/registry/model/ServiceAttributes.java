@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param addressInherited whether the address is that of the host and follows it, because the registration has given none
  * @param consulExtension a JSON object that only the adapter for Consul's API reads; empty for none
  * @param ports by their names, which become lower case, in the given order
+ * @param checkTags the tags that checks decide, whether the instance has them or not. A definition takes them from its checks
  */
 public record ServiceAttributes(
         String name,
@@ -23,31 +24,37 @@ public record ServiceAttributes(
         @Nullable StatusWeights weights,
         boolean addressInherited,
         String consulExtension,
-        Map<String, Integer> ports) {
-    public static final ServiceAttributes NONE = new ServiceAttributes("", "", null, false, "", Map.of());
+        Map<String, Integer> ports,
+        List<String> checkTags) {
+    public static final ServiceAttributes NONE = new ServiceAttributes("", "", null, false, "", Map.of(), List.of());
 
     public ServiceAttributes {
         ports = NamedPorts.copyOf(ports);
+        checkTags = List.copyOf(checkTags);
     }
 
     public ServiceAttributes withNames(String newName, String newId) {
-        return new ServiceAttributes(newName, newId, weights, addressInherited, consulExtension, ports);
+        return new ServiceAttributes(newName, newId, weights, addressInherited, consulExtension, ports, checkTags);
     }
 
     public ServiceAttributes withWeights(@Nullable StatusWeights newWeights) {
-        return new ServiceAttributes(name, id, newWeights, addressInherited, consulExtension, ports);
+        return new ServiceAttributes(name, id, newWeights, addressInherited, consulExtension, ports, checkTags);
     }
 
     public ServiceAttributes withAddressInherited(boolean inherited) {
-        return new ServiceAttributes(name, id, weights, inherited, consulExtension, ports);
+        return new ServiceAttributes(name, id, weights, inherited, consulExtension, ports, checkTags);
     }
 
     public ServiceAttributes withConsulExtension(String json) {
-        return new ServiceAttributes(name, id, weights, addressInherited, json, ports);
+        return new ServiceAttributes(name, id, weights, addressInherited, json, ports, checkTags);
     }
 
     public ServiceAttributes withPorts(Map<String, Integer> newPorts) {
-        return new ServiceAttributes(name, id, weights, addressInherited, consulExtension, newPorts);
+        return new ServiceAttributes(name, id, weights, addressInherited, consulExtension, newPorts, checkTags);
+    }
+
+    ServiceAttributes withCheckTags(List<String> tags) {
+        return new ServiceAttributes(name, id, weights, addressInherited, consulExtension, ports, tags);
     }
 
     /** Returns all texts, for limits and estimates of memory. */
@@ -67,7 +74,8 @@ public record ServiceAttributes(
                         weights,
                         addressInherited,
                         change.apply(consulExtension),
-                        ports);
+                        ports,
+                        checkTags);
     }
 
     /** Drops the name unless the label derives from it. Only the key of a record is proof of its service. */

@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param weight relative share of the traffic, 1 to 65535
  * @param ttlSeconds how long the instance stays registered after its agent stops renewing the lease
  * @param checks health checks; the worst status counts
- * @param portCheck whether a service without checks gets a TCP check on its port; if not, it is always passing
+ * @param portCheck whether a service without checks of its status gets a TCP check on its port; if not, it is always passing
  */
 @SuppressWarnings("InlineMeSuggester")
 public record ServiceDefinition(
@@ -61,8 +62,18 @@ public record ServiceDefinition(
             HostPort.requirePort("service port", port);
         }
         ServiceLimits.requireShortPairs(meta);
-        attributes = attributes.ofService(name);
-        ServiceLimits.require(zone, weight, tags, meta, attributes);
+        List<String> decided = checks.stream()
+                .filter(CheckDefinition::setsTag)
+                .map(CheckDefinition::tag)
+                .distinct()
+                .toList();
+        attributes = attributes.ofService(name).withCheckTags(decided);
+        ServiceLimits.require(zone, weight, CheckTags.merged(tags, decided, any -> true), meta, attributes);
+        for (String tag : decided) {
+            if (tags.stream().anyMatch(tag::equalsIgnoreCase)) {
+                throw new InvalidServiceException("a check decides the tag '" + tag + "': remove it from the tags");
+            }
+        }
         tags.forEach(tag -> requireFilled("tag", tag));
         tags = List.copyOf(tags);
         meta.keySet().forEach(key -> requireFilled("metadata key", key));
@@ -174,10 +185,11 @@ public record ServiceDefinition(
     public ServiceDefinition at(String defaultAddress) {
         String host = address != null ? address : defaultAddress;
         String instance = id != null ? id : defaultId(name, host, port);
-        List<CheckDefinition> probes = checks.isEmpty() && portCheck
-                ? List.of(
-                        CheckDefinition.tcp(new HostPort(host, port).toString()).build())
-                : checks;
+        List<CheckDefinition> probes = new ArrayList<>(checks);
+        if (portCheck && checks.stream().allMatch(CheckDefinition::setsTag)) {
+            probes.add(
+                    0, CheckDefinition.tcp(new HostPort(host, port).toString()).build());
+        }
         return toBuilder()
                 .id(instance)
                 .address(host)
@@ -220,7 +232,7 @@ public record ServiceDefinition(
 
     /**
      * Returns the checks with ids. As in Consul, the default is {@code service:<instance id>} for a single check and
-     * {@code service:<instance id>:<n>} for one of several.
+     * {@code service:<instance id>:<n>} for one of several. Checks with a tag are counted apart, after {@code :tag}.
      */
     private static List<CheckDefinition> withIds(String instance, List<CheckDefinition> checks) {
         Set<String> taken = new HashSet<>();
@@ -228,8 +240,11 @@ public record ServiceDefinition(
         List<CheckDefinition> named = new ArrayList<>(checks.size());
         for (CheckDefinition check : checks) {
             String id = check.id();
-            for (int number = named.size() + 1; id.isEmpty(); number++) {
-                String candidate = "service:" + instance + (checks.size() == 1 ? "" : ":" + number);
+            Predicate<CheckDefinition> sameKind = other -> other.setsTag() == check.setsTag();
+            for (long number = named.stream().filter(sameKind).count() + 1; id.isEmpty(); number++) {
+                String base = "service:" + instance + (check.setsTag() ? ":tag" : "");
+                boolean single = checks.stream().filter(sameKind).count() == 1 && !taken.contains(base);
+                String candidate = single ? base : base + ":" + number;
                 id = taken.add(candidate) ? candidate : "";
             }
             named.add(check.id().isEmpty() ? check.toBuilder().id(id).build() : check);
@@ -364,6 +379,8 @@ public record ServiceDefinition(
         private Builder checks(List<CheckDefinition> all) {
             checks.clear();
             checks.addAll(all);
+            // A client that writes back what it has read also sends the tags from checks.
+            all.forEach(check -> tags.removeIf(check.tag()::equalsIgnoreCase));
             return this;
         }
 

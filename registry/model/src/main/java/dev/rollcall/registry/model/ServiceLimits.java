@@ -44,7 +44,7 @@ final class ServiceLimits {
     }
 
     static boolean fitTogether(List<String> tags, Map<String, String> meta) {
-        return characters(tags, meta) <= MAX_TAG_AND_META_CHARACTERS;
+        return tags.size() <= MAX_TAGS && characters(tags, meta) <= MAX_TAG_AND_META_CHARACTERS;
     }
 
     private static long characters(List<String> tags, Map<String, String> meta) {

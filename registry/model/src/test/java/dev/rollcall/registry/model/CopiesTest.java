@@ -29,9 +29,11 @@ class CopiesTest {
             List.of("blue"),
             Map.of("k", "v"),
             30,
-            List.of(CheckDefinition.of(new CheckAction.Ttl(Duration.ofSeconds(5), true))
-                    .id("c")
-                    .build()),
+            List.of(
+                    CheckDefinition.of(new CheckAction.Ttl(Duration.ofSeconds(5), true))
+                            .id("c")
+                            .build(),
+                    CheckDefinition.tcp("h:1").id("t").tag("primary").fall(2).build()),
             false,
             ATTRIBUTES);
     private static final Instance INSTANCE = new Instance(
@@ -75,7 +77,15 @@ class CopiesTest {
                     : field.getName().toUpperCase(Locale.ROOT);
         }
         return Objects.requireNonNull(
-                Map.of(boolean.class, true, StatusWeights.class, new StatusWeights(7, 3))
+                Map.of(
+                                boolean.class,
+                                true,
+                                StatusWeights.class,
+                                new StatusWeights(7, 3),
+                                Map.class,
+                                Map.of("grpc", 9090),
+                                List.class,
+                                List.of("primary"))
                         .get(field.getType()),
                 "add a value for " + field);
     }
@@ -88,6 +98,7 @@ class CopiesTest {
                         .withNames(ATTRIBUTES.name(), ATTRIBUTES.id())
                         .withWeights(ATTRIBUTES.weights())
                         .withAddressInherited(true)
+                        .withPorts(ATTRIBUTES.ports())
                         .withConsulExtension(ATTRIBUTES.consulExtension())
                         .mapTexts(text -> text));
     }
@@ -147,7 +158,9 @@ class CopiesTest {
                         "weights",
                         JsonObject.of("Passing", 7, "Warning", 3),
                         "region",
-                        "west"),
+                        "west",
+                        "namedPorts",
+                        JsonObject.of("grpc", 9090)),
                 InstanceRecord.encode(INSTANCE).getJsonObject("consul"));
     }
 }

@@ -1,0 +1,50 @@
+package dev.rollcall.registry.model;
+
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.apiguardian.api.API;
+
+/** Applies the tags that checks decide, see {@link CheckDefinition#tag}. Neither a definition nor an override can set or remove them. */
+@API(status = API.Status.INTERNAL)
+public final class CheckTags {
+    private CheckTags() {}
+
+    /** Returns the instance with exactly those of these tags whose checks pass. */
+    public static Instance apply(Instance instance, Predicate<String> passes) {
+        return of(instance).isEmpty()
+                ? instance
+                : instance.toBuilder()
+                        .tags(merged(instance.tags(), of(instance), passes))
+                        .build();
+    }
+
+    /** Returns the instance as it is while nothing checks it. */
+    public static Instance without(Instance instance) {
+        return apply(instance, tag -> false);
+    }
+
+    /** Whether a check has given a tag to a stored instance that is at the address and port of a definition. */
+    public static boolean continues(Instance stored, ServiceDefinition definition, String tag) {
+        return stored.address().equals(definition.address())
+                && stored.port() == definition.port()
+                && of(stored).contains(tag)
+                && stored.hasTag(tag);
+    }
+
+    /** Whether a stored instance has such a tag that the wanted one lacks. */
+    public static boolean isAnyLost(Instance stored, Instance wanted) {
+        return of(stored).stream().anyMatch(tag -> stored.hasTag(tag) && !wanted.hasTag(tag));
+    }
+
+    static List<String> merged(List<String> tags, List<String> decided, Predicate<String> passes) {
+        return Stream.concat(
+                        tags.stream().filter(tag -> decided.stream().noneMatch(tag::equalsIgnoreCase)),
+                        decided.stream().filter(passes))
+                .toList();
+    }
+
+    private static List<String> of(Instance instance) {
+        return instance.details().attributes().checkTags();
+    }
+}
