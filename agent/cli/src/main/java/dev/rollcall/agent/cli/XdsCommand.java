@@ -3,6 +3,7 @@ package dev.rollcall.agent.cli;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.net.Authority;
 import dev.rollcall.net.text.Labels;
+import dev.rollcall.registry.model.Target;
 import io.netty.util.NetUtil;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -182,7 +183,7 @@ final class XdsCommand {
                 split = ",",
                 hideParamSyntax = true,
                 description =
-                        "only these services, as static clusters; NAME=http2 or NAME=grpc for those that need HTTP/2 (default: all services)")
+                        "only these services or targets such as primary.db and web:grpc, as static clusters; NAME=http2 or NAME=grpc for those that need HTTP/2 (default: all services)")
         private List<String> services = new ArrayList<>();
 
         @Option(
@@ -268,7 +269,8 @@ final class XdsCommand {
                 names.add(Labels.requireName("--service", name));
                 JsonObject cluster = JsonObject.of(
                         "name", name, "type", "EDS", "eds_cluster_config", JsonObject.of("eds_config", fromAgent()));
-                if (service.contains("=")) {
+                if (service.contains("=")
+                        || Target.candidates(name).stream().map(Target::port).anyMatch(Target::namesHttp2)) {
                     cluster.put("typed_extension_protocol_options", new JsonObject(HTTP2));
                 }
                 clusters.add(cluster);

@@ -9,12 +9,16 @@ import dev.rollcall.agent.xds.XdsProto.LocalityEndpoints;
 import dev.rollcall.agent.xds.XdsProto.Weight;
 import dev.rollcall.registry.balance.TrafficShares;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.Split;
+import dev.rollcall.registry.table.ServiceView;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -37,18 +41,20 @@ final class Assignments {
      *
      * @param address an IP address in its shortest notation
      * @param weight at least 1
+     * @param group the name of its locality within the zone; all endpoints of a group have the same weight
      */
-    record Endpoint(String address, int port, String zone, long weight) {}
+    record Endpoint(String address, int port, String zone, long weight, String group) {}
 
     /**
-     * Returns the endpoints of instances. Those without a port or an IP address are left out, and equal ones are merged.
+     * Returns the endpoints of a view. Those without a port or an IP address are left out, and equal ones are merged.
      *
      * @param hosts returns the IP address of a host name; null if it has none
      */
-    static List<Endpoint> endpoints(List<Instance> instances, Function<String, @Nullable InetAddress> hosts) {
+    static List<Endpoint> endpoints(ServiceView view, Function<String, @Nullable InetAddress> hosts) {
         record Socket(InetAddress address, int port) {}
         Map<Socket, Endpoint> distinct = new LinkedHashMap<>();
-        for (Instance instance : instances) {
+        Function<Instance, String> groups = groups(view);
+        for (Instance instance : view.endpoints()) {
             String host = instance.address();
             InetAddress address = ResolvedHosts.isName(host) ? hosts.apply(host) : ResolvedHosts.literal(host);
             if (address != null && instance.port() != 0) {
@@ -57,12 +63,38 @@ final class Assignments {
                 distinct.merge(
                         new Socket(address, instance.port()),
                         new Endpoint(
-                                NetUtil.toAddressString(address), instance.port(), zone, instance.effectiveWeight()),
-                        (first, same) -> new Endpoint(
-                                first.address(), first.port(), first.zone(), first.weight() + same.weight()));
+                                NetUtil.toAddressString(address),
+                                instance.port(),
+                                zone,
+                                instance.effectiveWeight(),
+                                groups.apply(instance)),
+                        Assignments::merge);
             }
         }
         return List.copyOf(distinct.values());
+    }
+
+    private static Endpoint merge(Endpoint first, Endpoint same) {
+        long weight = first.weight() + same.weight();
+        return new Endpoint(first.address(), first.port(), first.zone(), weight, "sum" + weight);
+    }
+
+    /**
+     * Names a group by the part and the own weight of its instances. The weights of a split change with each new instance. gRPC
+     * would reconnect to a renamed locality, and meanwhile send all calls to the canary.
+     */
+    private static Function<Instance, String> groups(ServiceView view) {
+        Split split = view.rules().split();
+        if (split.isEmpty()) {
+            return endpoint -> "w" + endpoint.effectiveWeight();
+        }
+        List<String> tags = List.copyOf(split.percents().keySet());
+        Map<String, String> byId = new HashMap<>();
+        for (Instance instance : view.instances()) {
+            int part = tags.indexOf(split.partOf(instance));
+            byId.put(instance.id(), "w" + instance.effectiveWeight() + (part < 0 ? "" : "-part" + part));
+        }
+        return endpoint -> Objects.requireNonNull(byId.get(endpoint.id()));
     }
 
     /**
@@ -90,7 +122,7 @@ final class Assignments {
             LocalityEndpoints.Builder group = localities.computeIfAbsent(
                     Locality.newBuilder()
                             .setZone(endpoint.zone())
-                            .setSubZone("w" + endpoint.weight())
+                            .setSubZone(endpoint.group())
                             .build(),
                     locality ->
                             LocalityEndpoints.newBuilder().setLocality(locality).setPriority(priority));

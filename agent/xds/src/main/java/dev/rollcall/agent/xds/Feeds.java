@@ -1,6 +1,9 @@
 package dev.rollcall.agent.xds;
 
+import dev.rollcall.registry.model.Target;
+import dev.rollcall.registry.table.Targets;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
@@ -10,13 +13,13 @@ final class Feeds {
     /** Memory of a feed without its endpoints, which are a fraction of their instances in the table. */
     private static final int FEED_BYTES = 1_000;
 
-    private final Map<String, ServiceFeed> feeds = new HashMap<>();
-    private final Function<String, ServiceFeed> create;
+    private final Map<List<Target>, ServiceFeed> feeds = new HashMap<>();
+    private final Function<List<Target>, ServiceFeed> create;
     private final ServiceDirectory directory;
     private final LongConsumer reserve;
 
     /** @param reserve see {@link XdsService#reserve} */
-    Feeds(Function<String, ServiceFeed> create, ServiceDirectory directory, LongConsumer reserve) {
+    Feeds(Function<List<Target>, ServiceFeed> create, ServiceDirectory directory, LongConsumer reserve) {
         this.create = create;
         this.directory = directory;
         this.reserve = reserve;
@@ -26,20 +29,30 @@ final class Feeds {
         return directory;
     }
 
-    /** @throws Requests.RefusedException if there is no memory for another service */
-    ServiceFeed follow(String service, Runnable listener) {
-        if (!feeds.containsKey(service)) {
+    /**
+     * @throws Requests.RefusedException if there is no memory for another feed
+     * @throws Targets.LimitException if there is none for another subset
+     */
+    ServiceFeed follow(List<Target> candidates, Runnable listener) {
+        ServiceFeed feed = feeds.get(candidates);
+        if (feed == null) {
             reserve.accept(FEED_BYTES);
+            try {
+                feed = create.apply(candidates);
+            } catch (Targets.LimitException e) {
+                reserve.accept(-FEED_BYTES);
+                throw e;
+            }
+            feeds.put(candidates, feed);
         }
-        ServiceFeed feed = feeds.computeIfAbsent(service, create);
         feed.add(listener);
         return feed;
     }
 
-    void leave(String service, Runnable listener) {
-        ServiceFeed feed = feeds.get(service);
+    void leave(List<Target> candidates, Runnable listener) {
+        ServiceFeed feed = feeds.get(candidates);
         if (feed != null && feed.remove(listener)) {
-            feeds.remove(service);
+            feeds.remove(candidates);
             reserve.accept(-FEED_BYTES);
         }
     }

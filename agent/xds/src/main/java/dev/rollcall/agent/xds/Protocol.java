@@ -1,10 +1,11 @@
 package dev.rollcall.agent.xds;
 
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.Target;
 import java.util.List;
 import java.util.Locale;
 
-/** How Envoy talks to the instances of a service. They choose it with the metadata {@code protocol}. */
+/** How Envoy talks to the instances of a service. They choose it with metadata, or with the name of the port. */
 enum Protocol {
     HTTP,
     HTTP2,
@@ -17,16 +18,29 @@ enum Protocol {
         private int http2;
         private int downstream;
 
-        Votes add(List<Instance> instances) {
+        /** @param port empty for the default port */
+        Votes add(List<Instance> instances, String port) {
             for (Instance instance : instances) {
-                switch (instance.meta().getOrDefault("protocol", "").toLowerCase(Locale.ROOT)) {
+                switch (voteOf(instance, port).toLowerCase(Locale.ROOT)) {
                     case "http" -> http++;
-                    case "http2", "grpc" -> http2++;
+                    case "http2", "h2c", "grpc" -> http2++;
                     case "downstream" -> downstream++;
                     default -> {}
                 }
             }
             return this;
+        }
+
+        private static String voteOf(Instance instance, String port) {
+            if (!port.isEmpty()) {
+                return instance.meta().getOrDefault("protocol-" + port, Target.namesHttp2(port) ? "http2" : "");
+            }
+            String byName = instance.ports().entrySet().stream()
+                    .filter(named -> named.getValue() == instance.port())
+                    .findFirst()
+                    .map(named -> voteOf(instance, named.getKey()))
+                    .orElse("");
+            return instance.meta().getOrDefault("protocol", byName);
         }
 
         Protocol winner() {

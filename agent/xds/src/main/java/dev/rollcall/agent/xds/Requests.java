@@ -6,8 +6,11 @@ import com.google.protobuf.Parser;
 import com.google.protobuf.WireFormat;
 import dev.rollcall.agent.xds.XdsProto.DiscoveryRequest;
 import dev.rollcall.net.GrpcStatus;
-import dev.rollcall.net.text.Labels;
+import dev.rollcall.net.text.PlainText;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.Target;
 import java.io.IOException;
+import java.util.List;
 import java.util.regex.Pattern;
 
 /** Reads the requests of xDS clients. */
@@ -75,8 +78,18 @@ final class Requests {
         }
     }
 
-    /** Returns the service of a resource. gRPC asks for its target, which may have a port. */
-    static String service(String name) {
-        return Labels.of(PORT.matcher(name).replaceFirst(""));
+    /**
+     * Returns the {@link Target#candidates} of a resource. gRPC asks for its target, which may have the number of a port.
+     *
+     * @throws RefusedException if its parameters are invalid
+     */
+    static List<Target> candidates(String name) {
+        try {
+            return Target.candidates(
+                    name.contains("=") ? name : PORT.matcher(name).replaceFirst(""));
+        } catch (InvalidServiceException e) {
+            throw new RefusedException(
+                    GrpcStatus.INVALID_ARGUMENT, PlainText.escape("resource " + name + ": " + e.getMessage()));
+        }
     }
 }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The names and protocols of all services, for the streams of an event loop that ask for all clusters. Confined to that loop. */
+/** The names and protocols of all services and their subsets, for the streams of an event loop that ask for all clusters. Confined to that loop. */
 final class ServiceDirectory {
     /** A service stays this long after its last instance, because Envoy drops the connections and counters of a cluster. */
     static final long LINGER_MS = 300_000;
@@ -29,6 +29,9 @@ final class ServiceDirectory {
     private static final long MIN_PAUSE_MS = 100;
     private static final long RETRY_MS = 1_000;
 
+    /** Subsets get one in so many bytes of the subscriptions, which is half of the limit of targets. */
+    private static final int SUBSET_FRACTION = 8;
+
     /** The pause after reading all services, in multiples of its duration. */
     private static final long PAUSE_FACTOR = 10;
     /** A registered name is a cluster if a Host header can have it. Others could be read as the wildcard, or as having a port. */
@@ -36,28 +39,35 @@ final class ServiceDirectory {
 
     private final Vertx vertx;
     private final Catalog catalog;
+    /** A list ends after one more, which shows that it is too long. */
     private final long maxServices;
+
+    private final long subsetBytes;
     private final long lingerMs;
     private final Set<Runnable> listeners = new LinkedHashSet<>();
     private final Map<String, Long> emptySinceMs = new HashMap<>();
     private @Nullable Subscription subscription;
-    private @Nullable Map<String, Protocol> services;
+    private @Nullable Map<String, Listed> services;
     private long lingerTimer = -1;
     private boolean busy;
     private boolean outdated;
     private boolean failing;
+    private boolean omitsSubsets;
 
-    /** @param maxServices a list ends after one more, which shows that it is too long */
-    ServiceDirectory(Vertx vertx, Catalog catalog, long maxServices, long lingerMs) {
+    /** @param service the label, whose permission the cluster needs */
+    record Listed(String service, Protocol protocol) {}
+
+    ServiceDirectory(Vertx vertx, Catalog catalog, XdsService.Limits limits) {
         this.vertx = vertx;
         this.catalog = catalog;
-        this.maxServices = maxServices;
-        this.lingerMs = lingerMs;
+        this.maxServices = Math.min(Requests.MAX_NAMES, limits.maxBytes() / XdsStream.CLUSTER_BYTES);
+        this.subsetBytes = limits.maxBytes() / SUBSET_FRACTION;
+        this.lingerMs = limits.lingerMs();
     }
 
-    /** Returns labels and registered names, as the same object until they change; null before the first list. */
+    /** Returns the clusters by name, as the same object until they change; null before the first list. */
     @Nullable
-    Map<String, Protocol> services() {
+    Map<String, Listed> services() {
         return services;
     }
 
@@ -88,9 +98,10 @@ final class ServiceDirectory {
         long startMs = nowMs();
         Map<String, Protocol.Votes> votes = new HashMap<>();
         Map<String, String> names = new TreeMap<>();
-        catalog.forEach(page -> count(page, votes, names)).onComplete(read -> {
+        SubsetClusters subsets = new SubsetClusters(subsetBytes);
+        catalog.forEach(page -> count(page, votes, names, subsets)).onComplete(read -> {
             if (read.succeeded() && !listeners.isEmpty()) {
-                replace(votes, names);
+                replace(votes, names, subsets);
             } else if (read.failed() && !failing) {
                 LOG.warn(
                         "xds: cannot list the services, clients keep their clusters: {}",
@@ -107,10 +118,15 @@ final class ServiceDirectory {
         });
     }
 
-    private void count(List<ServiceView> page, Map<String, Protocol.Votes> votes, Map<String, String> names) {
+    private void count(
+            List<ServiceView> page,
+            Map<String, Protocol.Votes> votes,
+            Map<String, String> names,
+            SubsetClusters subsets) {
         for (ServiceView view : page) {
             if (!view.instances().isEmpty() && votes.size() <= maxServices) {
-                votes.computeIfAbsent(view.name(), name -> new Protocol.Votes()).add(view.instances());
+                votes.computeIfAbsent(view.name(), name -> new Protocol.Votes()).add(view.instances(), "");
+                view.instances().forEach(subsets::add);
                 String name = view.registeredName();
                 if (!name.equals(view.name()) && HOST.matcher(name).matches()) {
                     names.putIfAbsent(view.name(), name);
@@ -119,23 +135,24 @@ final class ServiceDirectory {
         }
     }
 
-    private void replace(Map<String, Protocol.Votes> votes, Map<String, String> names) {
-        Map<String, Protocol> next = new TreeMap<>();
-        votes.forEach((name, counted) -> next.put(name, counted.winner()));
+    private void replace(Map<String, Protocol.Votes> votes, Map<String, String> names, SubsetClusters subsets) {
+        Map<String, Listed> next = new TreeMap<>();
+        votes.forEach((name, counted) -> next.put(name, new Listed(name, counted.winner())));
         names.forEach((label, name) -> {
             if (next.size() + 2 <= maxServices) {
                 next.put(name, next.get(label));
                 next.put(name.toLowerCase(Locale.ROOT), next.get(label));
             }
         });
+        long maxWithSubsets = addSubsets(next, names, subsets);
         long nowMs = nowMs();
         emptySinceMs.keySet().removeAll(next.keySet());
-        Objects.requireNonNullElse(services, Map.<String, Protocol>of()).forEach((name, protocol) -> {
+        Objects.requireNonNullElse(services, Map.<String, Listed>of()).forEach((name, listed) -> {
             if (!next.containsKey(name)
                     && !votes.containsKey(Labels.of(name))
-                    && next.size() < maxServices
+                    && next.size() < (listed.service().equals(Labels.of(name)) ? maxServices : maxWithSubsets)
                     && nowMs - emptySinceMs.computeIfAbsent(name, key -> nowMs) < lingerMs) {
-                next.put(name, protocol);
+                next.put(name, listed);
             }
         });
         emptySinceMs.keySet().retainAll(next.keySet());
@@ -147,6 +164,24 @@ final class ServiceDirectory {
             services = next;
             List.copyOf(listeners).forEach(Runnable::run);
         }
+    }
+
+    /** Returns the size up to which the list takes subsets. They give way to services, so that they end no stream. */
+    private long addSubsets(Map<String, Listed> list, Map<String, String> names, SubsetClusters subsets) {
+        long freeBytes = subsetBytes - (long) list.size() * XdsStream.CLUSTER_BYTES;
+        long maxSize = Math.min(maxServices, list.size() + freeBytes / SubsetClusters.CLUSTER_BYTES);
+        for (String label : List.copyOf(list.keySet())) {
+            subsets.addTo(list, maxSize, label, names.getOrDefault(label, label).toLowerCase(Locale.ROOT));
+        }
+        Set<String> omitted = subsets.omitted();
+        if (!omitted.isEmpty() && !omitsSubsets) {
+            LOG.warn(
+                    "xds: the list of all clusters lacks the tags and ports of {} services, such as {}: name them as static clusters, or give the agent more memory",
+                    omitted.size(),
+                    omitted.iterator().next());
+        }
+        omitsSubsets = !omitted.isEmpty();
+        return maxSize;
     }
 
     private static long nowMs() {

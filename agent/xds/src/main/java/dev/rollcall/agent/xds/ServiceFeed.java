@@ -4,9 +4,11 @@ import com.google.protobuf.ByteString;
 import dev.rollcall.agent.net.ResolvedHosts;
 import dev.rollcall.agent.xds.Assignments.Endpoint;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.Subscription;
+import dev.rollcall.registry.table.Targets;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.net.InetAddress;
@@ -20,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The endpoints and the protocol of one service, for all streams of an event loop. Confined to that loop. */
+/** The endpoints and the protocol of one target, for all streams of an event loop. Confined to that loop. */
 final class ServiceFeed {
     private static final Logger LOG = LoggerFactory.getLogger(ServiceFeed.class);
 
@@ -35,7 +37,7 @@ final class ServiceFeed {
     private static final int MAX_ENCODED_ZONES = 8;
     private static final long NO_TIMER = -1;
 
-    private final String service;
+    private final List<Target> candidates;
     private final Vertx vertx;
     private final Lookup lookup;
     private final ResolvedHosts hosts;
@@ -45,18 +47,21 @@ final class ServiceFeed {
 
     private @Nullable ServiceView view;
     private @Nullable List<Endpoint> endpoints;
+    private String port = "";
     private Protocol protocol = Protocol.HTTP;
     private long timer = NO_TIMER;
     private boolean waitedForHosts;
     private boolean hostsChanged;
 
-    ServiceFeed(String service, Vertx vertx, Lookup lookup, Function<String, Future<List<InetAddress>>> resolver) {
-        this.service = service;
+    ServiceFeed(
+            List<Target> candidates, Vertx vertx, Lookup lookup, Function<String, Future<List<InetAddress>>> resolver) {
+        this.candidates = candidates;
         this.vertx = vertx;
         this.lookup = lookup;
         this.hosts = new ResolvedHosts(
-                warning -> LOG.warn("xds: service {}: {}", service, warning), resolver, this::hostsChanged);
-        this.subscription = lookup.subscribe(service, (next, reset) -> {
+                warning -> LOG.warn("xds: service {}: {}", candidates.get(0), warning), resolver, this::hostsChanged);
+        this.subscription = Targets.OF_PROCESS.subscribe(candidates, lookup::subscribe, (target, next, reset) -> {
+            port = target.port();
             view = next;
             hosts.follow(next.endpoints().stream()
                     .filter(instance -> instance.port() != 0)
@@ -114,7 +119,7 @@ final class ServiceFeed {
         if (current == null) {
             return;
         }
-        List<Endpoint> next = Assignments.endpoints(current.endpoints(), hosts::addressOf);
+        List<Endpoint> next = Assignments.endpoints(current, hosts::addressOf);
         // A known list does not wait for a name server, because that would delay a drain.
         boolean doubtful = next.isEmpty()
                 ? hosts.isPending() || isLeftOut()
@@ -129,7 +134,7 @@ final class ServiceFeed {
         }
         Protocol chosen = current.instances().isEmpty()
                 ? protocol
-                : new Protocol.Votes().add(current.instances()).winner();
+                : new Protocol.Votes().add(current.instances(), port).winner();
         if (!doubtful && (!next.equals(endpoints) || chosen != protocol)) {
             endpoints = next;
             protocol = chosen;
@@ -139,7 +144,7 @@ final class ServiceFeed {
     }
 
     private boolean isLeftOut() {
-        Future<Lookup.Found> found = lookup.inspect(service);
-        return found.succeeded() && found.result().isLeftOut();
+        Future<Targets.Resolved> found = Targets.find(candidates, lookup::inspect);
+        return found.succeeded() && found.result().whole().isLeftOut();
     }
 }

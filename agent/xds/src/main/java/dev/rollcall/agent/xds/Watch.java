@@ -1,9 +1,12 @@
 package dev.rollcall.agent.xds;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.registry.model.Target;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** One name that a stream has subscribed to, for one or more types. Confined to the event loop of the stream. */
@@ -12,7 +15,7 @@ final class Watch {
     private static final int BYTES = 300;
 
     final String name;
-    final String service;
+    final List<Target> candidates;
     final Set<ResourceType> types = EnumSet.noneOf(ResourceType.class);
 
     /** The protocol in the last cluster that was sent by name. */
@@ -24,35 +27,42 @@ final class Watch {
     private final Feeds feeds;
     private final Runnable listener;
     private @Nullable ServiceFeed feed;
-    private boolean denied;
+    /** The candidates that the client may read; null before the first check. */
+    private @Nullable List<Target> permitted;
 
     Watch(String name, Feeds feeds, Consumer<Watch> onChange) {
         this.name = name;
-        this.service = Requests.service(name);
+        this.candidates = Requests.candidates(name);
         this.feeds = feeds;
         this.listener = () -> onChange.accept(this);
     }
 
     static long bytes(String name) {
-        return BYTES + 2L * name.length();
+        return (BYTES + 2L * name.length()) * Requests.candidates(name).size();
     }
 
-    /** Follows the service if the client may read it. Otherwise it has no endpoints. Returns whether that is news. */
-    boolean setPermitted(boolean permitted) {
-        if (types.isEmpty() || (permitted ? feed != null : denied)) {
+    /** Follows the candidates that the client may read. Without any, it has no endpoints. Returns whether that is news. */
+    boolean setPermitted(Predicate<Target> allowed) {
+        List<Target> next = candidates.stream().filter(allowed).toList();
+        if (types.isEmpty() || next.equals(permitted)) {
             return false;
         }
+        ServiceFeed followed = next.isEmpty() ? null : feeds.follow(next, listener);
         close();
-        denied = !permitted;
-        feed = permitted ? feeds.follow(service, listener) : null;
+        permitted = next;
+        feed = followed;
         if (isKnown()) {
             listener.run();
         }
         return true;
     }
 
+    boolean isDenied() {
+        return permitted != null && permitted.isEmpty();
+    }
+
     boolean isKnown() {
-        return denied || (feed != null && feed.isKnown());
+        return isDenied() || (feed != null && feed.isKnown());
     }
 
     Protocol protocol() {
@@ -65,8 +75,8 @@ final class Watch {
     }
 
     void close() {
-        if (feed != null) {
-            feeds.leave(service, listener);
+        if (feed != null && permitted != null) {
+            feeds.leave(permitted, listener);
             feed = null;
         }
     }

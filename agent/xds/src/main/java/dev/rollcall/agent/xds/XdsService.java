@@ -73,10 +73,10 @@ public final class XdsService implements CallHandler {
     private Feeds feedsOf(Context context) {
         Feeds feeds = context.get(this);
         if (feeds == null) {
-            long maxServices = Math.min(Requests.MAX_NAMES, limits.maxBytes() / XdsStream.CLUSTER_BYTES);
+
             feeds = new Feeds(
-                    service -> new ServiceFeed(service, vertx, lookup, hosts::resolveName),
-                    new ServiceDirectory(vertx, catalog, maxServices, limits.lingerMs()),
+                    candidates -> new ServiceFeed(candidates, vertx, lookup, hosts::resolveName),
+                    new ServiceDirectory(vertx, catalog, limits),
                     this::reserve);
             context.put(this, feeds);
         }

@@ -6,13 +6,15 @@ import dev.rollcall.agent.grpc.CallListener;
 import dev.rollcall.agent.grpc.ServerCall;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.xds.Requests.RefusedException;
+import dev.rollcall.agent.xds.ServiceDirectory.Listed;
 import dev.rollcall.agent.xds.XdsProto.Any;
 import dev.rollcall.agent.xds.XdsProto.DiscoveryRequest;
 import dev.rollcall.agent.xds.XdsProto.DiscoveryResponse;
 import dev.rollcall.agent.xds.XdsProto.Node;
 import dev.rollcall.net.GrpcStatus;
-import dev.rollcall.net.text.Labels;
 import dev.rollcall.net.text.PlainText;
+import dev.rollcall.registry.model.Target;
+import dev.rollcall.registry.table.Targets;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import java.util.ArrayList;
@@ -92,9 +94,9 @@ final class XdsStream implements CallListener {
     private final Set<Watch> unsentAssignments = new LinkedHashSet<>();
 
     /** The services of the wildcard that the client may read; null while they are unknown. */
-    private @Nullable Map<String, Protocol> readable;
+    private @Nullable Map<String, Listed> readable;
 
-    private Map<String, Protocol> sentClusters = Map.of();
+    private Map<String, Listed> sentClusters = Map.of();
 
     private String client;
     private String zone = "";
@@ -105,6 +107,9 @@ final class XdsStream implements CallListener {
     private long recheckTimer = -1;
     private long resumeTimer = -1;
     private long unservedRequests;
+    /** Whether the limit of targets has refused a subset, which the next check of permissions asks for again. */
+    private boolean lacksSubsets;
+
     private State state = State.UNIDENTIFIED;
     private Check check = Check.NONE;
     private Resumption resumption = Resumption.NONE;
@@ -229,12 +234,12 @@ final class XdsStream implements CallListener {
         return changed && wanted;
     }
 
-    private @Nullable Map<String, Protocol> listed() {
+    private @Nullable Map<String, Listed> listed() {
         return wildcards.contains(ResourceType.CLUSTER) ? feeds.directory().services() : null;
     }
 
     private void reserve() {
-        Map<String, Protocol> listed = listed();
+        Map<String, Listed> listed = listed();
         int clusters = listed == null ? 0 : listed.size();
         Requests.requireFewNames(clusters);
         long bytes = watchBytes + (long) clusters * CLUSTER_BYTES;
@@ -270,18 +275,20 @@ final class XdsStream implements CallListener {
         check = Check.RUNNING;
         context.owner().cancelTimer(recheckTimer);
         List<Watch> asked = List.copyOf(watches.values());
-        Map<String, Protocol> listed = listed();
+        Map<String, Listed> listed = listed();
         scope.readable(() -> Stream.concat(
-                                asked.stream().map(watch -> watch.service),
+                                asked.stream()
+                                        .flatMap(watch -> watch.candidates.stream())
+                                        .map(Target::service),
                                 listed == null
                                         ? Stream.empty()
-                                        : listed.keySet().stream().map(Labels::of))
+                                        : listed.values().stream().map(Listed::service))
                         .toList())
                 .onComplete(result -> endCheck(asked, listed, result));
     }
 
     private void endCheck(
-            List<Watch> asked, @Nullable Map<String, Protocol> listed, AsyncResult<Predicate<String>> result) {
+            List<Watch> asked, @Nullable Map<String, Listed> listed, AsyncResult<Predicate<String>> result) {
         Check ended = check;
         check = Check.NONE;
         if (state == State.CLOSED) {
@@ -297,7 +304,7 @@ final class XdsStream implements CallListener {
         }
         if (ended == Check.OUTDATED) {
             checkPermissions();
-        } else if (!scope.isOpen()) {
+        } else if (!scope.isOpen() || lacksSubsets) {
             recheckTimer = context.owner().setTimer(RECHECK_MS, id -> checkPermissions());
         }
     }
@@ -306,18 +313,14 @@ final class XdsStream implements CallListener {
         state = state == expected ? State.IDLE : state;
     }
 
-    private void permit(List<Watch> asked, @Nullable Map<String, Protocol> listed, Predicate<String> allowed) {
-        for (Watch watch : asked) {
-            boolean permitted = allowed.test(watch.service);
-            if (watch.setPermitted(permitted) && !permitted) {
-                scope.noteDenial(watch.service);
-            }
-        }
+    private void permit(List<Watch> asked, @Nullable Map<String, Listed> listed, Predicate<String> allowed) {
+        lacksSubsets = false;
+        asked.forEach(watch -> permit(watch, target -> allowed.test(target.service())));
         if (listed != null && wildcards.contains(ResourceType.CLUSTER)) {
-            Map<String, Protocol> some = listed;
-            if (!listed.keySet().stream().map(Labels::of).allMatch(allowed)) {
+            Map<String, Listed> some = listed;
+            if (!listed.values().stream().map(Listed::service).allMatch(allowed)) {
                 some = new TreeMap<>(listed);
-                some.keySet().removeIf(name -> !allowed.test(Labels.of(name)));
+                some.values().removeIf(cluster -> !allowed.test(cluster.service()));
             }
             if (!some.equals(readable)) {
                 unsentLists.add(ResourceType.CLUSTER);
@@ -325,6 +328,24 @@ final class XdsStream implements CallListener {
             readable = some;
         }
         sendLater();
+    }
+
+    private void permit(Watch watch, Predicate<Target> allowed) {
+        try {
+            if (watch.setPermitted(allowed) && watch.isDenied()) {
+                scope.noteDenial(
+                        watch.candidates.get(watch.candidates.size() - 1).service());
+            }
+        } catch (Targets.LimitException e) {
+            if (!wildcards.contains(ResourceType.CLUSTER)) {
+                throw new RefusedException(GrpcStatus.RESOURCE_EXHAUSTED, String.valueOf(e.getMessage()));
+            }
+            // The client has not chosen its subsets, so it must not lose the services over them.
+            lacksSubsets = true;
+            if (watch.setPermitted(allowed.and(watch.candidates.get(0)::equals))) {
+                LOG.warn("xds: client {} gets no subset for {}: {}", client, text(watch.name), e.getMessage());
+            }
+        }
     }
 
     private void beginResuming() {
@@ -396,12 +417,12 @@ final class XdsStream implements CallListener {
     }
 
     private List<Any> clusters(List<Watch> byName) {
-        Map<String, Protocol> all = Objects.requireNonNullElse(readable, Map.of());
+        Map<String, Listed> all = Objects.requireNonNullElse(readable, Map.of());
         List<Any> clusters = new ArrayList<>();
-        all.forEach((name, protocol) -> {
-            clusters.add(Resources.cluster(name, protocol));
+        all.forEach((name, listed) -> {
+            clusters.add(Resources.cluster(name, listed.protocol()));
             Watch watch = watches.get(name);
-            if (watch != null && protocol != sentClusters.get(name)) {
+            if (watch != null && !listed.equals(sentClusters.get(name))) {
                 unsentAssignments.add(watch);
             }
         });

@@ -8,10 +8,15 @@ import dev.rollcall.agent.xds.XdsProto.LbEndpoint;
 import dev.rollcall.agent.xds.XdsProto.LocalityEndpoints;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceRules;
+import dev.rollcall.registry.model.Split;
+import dev.rollcall.registry.table.ServiceView;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -29,7 +34,8 @@ class AssignmentsTest {
     private static ClusterLoadAssignment assignment(String zone, List<Instance> instances) throws IOException {
         return ClusterLoadAssignment.parseFrom(Assignments.encode(
                 Assignments.endpoints(
-                        instances, name -> name.equals("known") ? InetAddress.getLoopbackAddress() : null),
+                        ServiceView.of("web", 1, instances),
+                        name -> name.equals("known") ? InetAddress.getLoopbackAddress() : null),
                 zone));
     }
 
@@ -119,6 +125,34 @@ class AssignmentsTest {
                 totals[group.getPriority()] += sum;
             }
             assertTrue(Math.max(totals[0], totals[1]) <= Integer.MAX_VALUE && (totals[0] > 0 || totals[1] == 0));
+        }
+    }
+
+    @Test
+    void localitiesKeepTheirNamesWhileASplitServiceGrows() throws IOException {
+        ServiceRules rules = ServiceRules.NONE.withSplit(new Split(Map.of("canary", 10)), "");
+        List<Instance> instances = new ArrayList<>();
+        instances.add(instance("10.0.0.1", 80, "", 100).toBuilder()
+                .tags(List.of("canary"))
+                .build());
+        for (int port = 1; port <= 10; port++) {
+            instances.add(Instance.builder("web", "w" + port, new AgentIdentity("a", 1))
+                    .address("10.0.0.2", port)
+                    .weight(100)
+                    .build());
+            List<LocalityEndpoints> groups = ClusterLoadAssignment.parseFrom(Assignments.encode(
+                            Assignments.endpoints(ServiceView.of("web", 1, instances, rules), name -> null), ""))
+                    .getEndpointsList();
+            assertEquals(
+                    List.of("w100-part0", "w100"),
+                    groups.stream()
+                            .map(group -> group.getLocality().getSubZone())
+                            .toList());
+            assertEquals(
+                    9,
+                    (double) groups.get(1).getLoadBalancingWeight().getValue()
+                            / groups.get(0).getLoadBalancingWeight().getValue(),
+                    0.01);
         }
     }
 }

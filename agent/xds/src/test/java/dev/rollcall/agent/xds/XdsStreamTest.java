@@ -5,6 +5,7 @@ import static dev.rollcall.agent.xds.ResourceType.CLUSTER;
 import static dev.rollcall.agent.xds.ResourceType.LISTENER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -42,15 +43,19 @@ import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.OnDemand;
+import dev.rollcall.registry.table.Subscription;
+import dev.rollcall.registry.table.Targets;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.net.SocketAddress;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -382,5 +387,110 @@ class XdsStreamTest {
             assertTrue(reader.next().startsWith("ASSIGNMENT web["));
         }
         assertEquals(1 + 1 + 5, xds.responses());
+    }
+
+    private static Instance.Builder tagged(String service, int port, String... tags) {
+        return instance(service, port).tags(List.of(tags));
+    }
+
+    private static InstanceDetails ports(Map<String, Integer> ports) {
+        return InstanceDetails.NONE.withAttributes(ServiceAttributes.NONE.withPorts(ports));
+    }
+
+    @Test
+    void subsetGetsOnlyItsOwnChanges() throws Exception {
+        put(tagged("db", 1, "primary"));
+        put(instance("db", 2).zone("b").meta(Map.of("peer", "h:1")));
+        table.onDemand(new OnDemand(() -> true, true, Set.of(), null));
+        start(PATIENT);
+        Client client = new Client();
+        assertEquals(
+                "ASSIGNMENT db?zone=b&meta=peer=h:1[2]",
+                client.ask(ASSIGNMENT, "db?zone=b&meta=peer=h:1").next());
+        assertEquals(
+                "ASSIGNMENT primary.db:5432[1]",
+                client.ask(ASSIGNMENT, "primary.db:5432").next());
+        put(instance("db", 3));
+        put(instance("db", 1));
+        assertEquals("ASSIGNMENT primary.db:5432[]", client.next());
+        put(tagged("db", 2, "primary"));
+        assertEquals("ASSIGNMENT primary.db:5432[2]", client.next());
+        put(instance(Labels.of("primary.db"), 4));
+        assertEquals("ASSIGNMENT primary.db:5432[4]", client.next());
+        String refusal = client.ask(ASSIGNMENT, "db?tga=primary").next();
+        assertTrue(refusal.startsWith("ended") && refusal.contains("tga"), refusal);
+    }
+
+    @Test
+    void namedPortHasItsOwnProtocol() throws Exception {
+        put(instance("web", 1)
+                .details(ports(Map.of("main", 1, "grpc-admin", 2, "api", 3, "grpc-web", 4, "metrics", 5)))
+                .meta(Map.of("protocol", "grpc", "protocol-api", "http2", "protocol-grpc-web", "http")));
+        put(instance("web", 6));
+        put(instance("rpc", 7).details(ports(Map.of("h2c", 7))));
+        start(PATIENT);
+        assertEquals(
+                "CLUSTER rpc+ rpc:h2c+ web+ web:api+ web:grpc-admin+ web:grpc-web web:main web:metrics",
+                new Client().ask(CLUSTER).next());
+        assertEquals(
+                "CLUSTER web:metrics", new Client().ask(CLUSTER, "web:metrics").next());
+        assertEquals(
+                "CLUSTER web?port=api+",
+                new Client().ask(CLUSTER, "web?port=api").next());
+        assertEquals(
+                "ASSIGNMENT web:api[3]", new Client().ask(ASSIGNMENT, "web:api").next());
+    }
+
+    @Test
+    void wildcardKeepsATagThroughAFailover() throws Exception {
+        put(tagged("db", 1, "Primary", "no=host").details(ports(Map.of("sql", 1))));
+        start(PATIENT);
+        Client client = new Client();
+        assertEquals(
+                "CLUSTER db db:sql primary.db primary.db:sql",
+                client.ask(CLUSTER).next());
+        put(tagged("db", 1, "standby"));
+        assertEquals("CLUSTER db db:sql primary.db primary.db:sql standby.db", client.next());
+    }
+
+    @Test
+    void serviceWithTooManyTagsLosesOnlyItsOwnSubsets() throws Exception {
+        put(tagged("db", 1, "primary"));
+        put(tagged("web", 1, "canary"));
+        put(tagged("many", 1, IntStream.range(0, 30).mapToObj(i -> "t" + i).toArray(String[]::new)));
+        start(new XdsService.Limits(100_000, HOUR_MS, HOUR_MS));
+        assertEquals(
+                "CLUSTER canary.web db many primary.db web",
+                new Client().ask(CLUSTER).next());
+        assertEquals(
+                "ASSIGNMENT t7.many[1]", new Client().ask(ASSIGNMENT, "t7.many").next());
+    }
+
+    @Test
+    void limitOfTargetsSparesTheServicesOfTheWildcard() throws Exception {
+        put(tagged("shop", 1, "canary"));
+        XdsService xds = start(PATIENT);
+        List<Subscription> others = new ArrayList<>();
+        List<String> large = Collections.nCopies(8, "x".repeat(100_000));
+        try {
+            assertThrows(Targets.LimitException.class, () -> {
+                while (true) {
+                    Target target = new Target("s" + others.size(), large, List.of(), List.of(), "");
+                    others.add(Targets.OF_PROCESS.subscribe(
+                            List.of(target), (service, listener) -> () -> {}, (chosen, view, reset) -> {}));
+                }
+            });
+            assertTrue(new Client().ask(ASSIGNMENT, "canary.shop").next().contains("too many distinct targets"));
+            Await.until("the stream has left nothing", () -> xds.bytes() == 0);
+            Client envoy = new Client();
+            assertEquals("CLUSTER canary.shop shop", envoy.ask(CLUSTER).next());
+            assertEquals(
+                    "ASSIGNMENT canary.shop[]",
+                    envoy.ask(ASSIGNMENT, "canary.shop").next());
+            others.forEach(Subscription::close);
+            assertEquals("ASSIGNMENT canary.shop[1]", envoy.next());
+        } finally {
+            others.forEach(Subscription::close);
+        }
     }
 }

@@ -32,9 +32,10 @@ public record Target(String service, List<String> tags, List<String> zones, List
     public static final List<String> PARAMETERS = List.of("tag", "zone", "meta", "port");
 
     /** Each tag in front of a name is one more service to look up. */
-    private static final int MAX_LEADING_TAGS = 4;
+    public static final int MAX_LEADING_TAGS = 4;
 
     private static final int MAX_CONDITIONS = 64;
+    private static final Pattern HTTP2_PORT = Pattern.compile("(grpc|http2|h2c)(-.*)?");
     private static final Pattern QUERY = Pattern.compile("\\?\\w+=");
     private static final Pattern PORT = Pattern.compile(":([A-Za-z][\\w-]*)$");
 
@@ -125,6 +126,11 @@ public record Target(String service, List<String> tags, List<String> zones, List
         return first.isEmpty()
                 ? second
                 : Stream.concat(first.stream(), second.stream()).toList();
+    }
+
+    /** Whether the name of a port says that it needs HTTP/2. */
+    public static boolean namesHttp2(String port) {
+        return HTTP2_PORT.matcher(port).matches();
     }
 
     /** Whether it stands for all instances, at their default port. */

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -75,5 +76,29 @@ class WeightedRotationTest {
             counts[rotation.server(start + i)]++;
         }
         return counts;
+    }
+
+    /** The cycle of such weights is longer than the time between two lists, so its parts have to be exact too. */
+    @Test
+    void canaryGetsItsShareOfFewPicks() {
+        for (int others = 1; others <= 100; others++) {
+            long[] weights = new long[1 + others];
+            Arrays.fill(weights, Math.round(9_000.0 / others));
+            weights[0] = 1_000;
+            assertEquals(
+                    20.0, (double) counts(new WeightedRotation(weights), 977L * others, 200, weights.length)[0], 3.0);
+        }
+    }
+
+    @Test
+    void canaryInOneZoneGetsOnlyRequestsOfThatZone() {
+        List<String> zones = List.of("a", "a", "b");
+        long[] weights = {1_000, 4_500, 4_500};
+        assertArrayEquals(
+                new long[] {200, 900, 0},
+                counts(new WeightedRotation(TrafficShares.of("a", zones, weights)), 0, 1_100, 3));
+        assertArrayEquals(
+                new long[] {0, 0, 1_100},
+                counts(new WeightedRotation(TrafficShares.of("b", zones, weights)), 0, 1_100, 3));
     }
 }
