@@ -12,7 +12,7 @@ public interface DnsCatalog {
     /** Returns the instances at an IP address in its canonical form. */
     Future<List<Instance>> at(String address);
 
-    /** Whether any instance has a tag, which decides whether a name such as {@code _canary.service} exists. */
+    /** Whether any instance has a tag or a port of this name, which decides whether a name such as {@code _canary.service} exists. */
     Future<Boolean> hasTag(String tag);
 
     /** Returns a node as one instance with its address and its metadata; none if it is unknown. */

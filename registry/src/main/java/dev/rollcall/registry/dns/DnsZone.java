@@ -216,6 +216,9 @@ public final class DnsZone {
     /** Returns the index of the final {@code <datacenter>} or {@code <datacenter>.dc}; the size if there is none. */
     private static int datacenterAt(List<String> labels) {
         int last = labels.size() - 1;
+        if (endsWithPort(labels)) {
+            return labels.size();
+        }
         boolean afterService = last > 0 && labels.get(last - 1).equals(SERVICE);
         if (labels.get(last).equals(SERVICE) || (labels.get(last).startsWith("_") && !afterService)) {
             return labels.size();
@@ -224,21 +227,35 @@ public final class DnsZone {
         return last > 0 && labels.get(last).equals("dc") && !afterService && !afterProtocol ? last - 1 : last;
     }
 
+    /** Whether labels end with Consul's {@code service.<port>.port}, or are a name above that. */
+    private static boolean endsWithPort(List<String> labels) {
+        int last = labels.size() - 1;
+        return last >= 0
+                && labels.get(last).equals(ServiceNames.PORT)
+                && (last < 2 || labels.get(last - 2).equals(SERVICE));
+    }
+
     /** Returns the endpoints for the labels before the datacenter; null if the name does not exist. */
     private @Nullable EndpointGroup group(QueryData data, List<String> labels) {
+        int port = Math.max(0, labels.size() - 2);
+        return endsWithPort(labels) ? group(data, labels.subList(0, port), labels.get(port)) : group(data, labels, "");
+    }
+
+    /** @param port empty for the default port */
+    private @Nullable EndpointGroup group(QueryData data, List<String> labels, String port) {
         int last = labels.size() - 1;
         if (last < 0) {
             return noEndpoints;
         }
         if (!labels.get(last).equals(SERVICE)) {
             // As in Consul, the form of RFC 2782 does not need the label "service".
-            return protocolEndpoints(data, labels);
+            return protocolEndpoints(data, labels, port);
         }
         if (last == 0) {
             return noEndpoints;
         }
         String name = labels.get(last - 1);
-        EndpointGroup byProtocol = name.startsWith("_") ? protocolEndpoints(data, labels.subList(0, last)) : null;
+        EndpointGroup byProtocol = name.startsWith("_") ? protocolEndpoints(data, labels.subList(0, last), port) : null;
         if (byProtocol != null && byProtocol != noEndpoints) {
             return byProtocol;
         }
@@ -252,27 +269,27 @@ public final class DnsZone {
             name = labels.get(--first) + "." + name;
             service = services.get(data, name);
         }
+        service = atPort(service, port);
         EndpointGroup group = service == null ? null : service.below(labels.subList(0, first));
         return group == null && byProtocol != null ? byProtocol : unlessLeftOut(data, name, group);
     }
 
-    /** Resolves {@code _orders._tcp} (RFC 2782). Any other protocol is a tag, as in Consul. */
-    private @Nullable EndpointGroup protocolEndpoints(QueryData data, List<String> labels) {
+    private static @Nullable ServiceNames atPort(@Nullable ServiceNames service, String port) {
+        return service == null || port.isEmpty() ? service : service.port(port);
+    }
+
+    /** Resolves {@code _orders._tcp} (RFC 2782). */
+    private @Nullable EndpointGroup protocolEndpoints(QueryData data, List<String> labels, String port) {
         String protocol = labels.get(labels.size() - 1);
         if (!protocol.startsWith("_") || !labels.get(0).startsWith("_")) {
             return null;
         }
-        boolean tcp = protocol.equals("_tcp");
         if (labels.size() == 1) {
-            return tcp || data.hasTag(protocol.substring(1)) ? noEndpoints : null;
+            return protocol.equals(ServiceNames.TCP) || data.hasTag(protocol.substring(1)) ? noEndpoints : null;
         }
         String name = String.join(".", labels.subList(0, labels.size() - 1)).substring(1);
-        ServiceNames service = services.get(data, name);
-        EndpointGroup group = null;
-        if (service != null) {
-            group = tcp ? service.below(List.of()) : service.tag(protocol.substring(1));
-        }
-        return unlessLeftOut(data, name, group);
+        ServiceNames service = atPort(services.get(data, name), port);
+        return unlessLeftOut(data, name, service == null ? null : service.protocol(protocol));
     }
 
     /** An incomplete list of a service does not show that a name is missing or has no endpoints. */

@@ -51,7 +51,8 @@ final class QueryData {
         }
         List<Instance> all = new ArrayList<>(read("servers ", "", none -> catalog.servers()));
         all.addAll(found.view().instances());
-        return new Lookup.Found(ServiceView.of(name, 0, all), found.version(), found.incomplete());
+        return new Lookup.Found(
+                ServiceView.of(name, 0, all, found.view().rules()), found.version(), found.incomplete());
     }
 
     List<Instance> node(String name) {

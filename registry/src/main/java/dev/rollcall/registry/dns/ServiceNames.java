@@ -2,36 +2,49 @@ package dev.rollcall.registry.dns;
 
 import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.table.ServiceView;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Index of the DNS names of one service: its own name and those of its instances, tags and zones. Lookup time does not
+ * Index of the DNS names of one service: its own name and those of its instances, tags, zones and ports. Lookup time does not
  * depend on the number of instances.
  */
 final class ServiceNames {
+    static final String PORT = "port";
+    static final String TCP = "_tcp";
+
     private static final String ZONE = "zone";
     /** Memory of an instance in the index; a tag or a zone takes four times as much. */
     private static final int INDEX_BYTES = 64;
+    /** Memory of the copy of an instance with another port or weight. */
+    private static final int COPY_BYTES = 140;
 
     private final ServiceView view;
     private final String serviceSuffix;
     private final DnsBalance balance;
     private final LongConsumer cached;
     private final EndpointGroup all;
+    private final Map<Target, ServiceNames> subsets = new ConcurrentHashMap<>();
     private volatile @Nullable Parts parts;
     private volatile @Nullable Endings endings;
 
     private record Parts(
-            Map<String, Instance> instances, Map<String, EndpointGroup> tags, Map<String, EndpointGroup> zones) {}
+            Map<String, Instance> instances,
+            Map<String, EndpointGroup> tags,
+            Map<String, EndpointGroup> zones,
+            Set<String> ports) {}
 
     /** The ids, and the names of tags and zones. They are reversed, so that names with the same ending are neighbours. */
     private record Endings(NavigableSet<String> ids, NavigableSet<String> names) {}
@@ -62,6 +75,44 @@ final class ServiceNames {
     /** Returns the endpoints for the labels before the name of the service; null if that name does not exist. */
     @Nullable
     EndpointGroup below(List<String> labels) {
+        EndpointGroup plain = withoutPort(labels);
+        if (plain != null || parts().ports().isEmpty()) {
+            return plain;
+        }
+        String first = labels.get(0);
+        String second = labels.size() > 1 ? labels.get(1) : "";
+        if (second.equals(PORT) || (second.equals(TCP) && first.startsWith("_"))) {
+            ServiceNames atPort = port(second.equals(PORT) ? first : first.substring(1));
+            return atPort == null ? null : atPort.withoutPort(labels.subList(2, labels.size()));
+        }
+        boolean abovePorts =
+                (first.equals(PORT) || first.equals(TCP)) && withoutPort(labels.subList(1, labels.size())) != null;
+        return abovePorts ? new EndpointGroup(List.of(), serviceSuffix) : null;
+    }
+
+    /** Returns the names of the instances at a named port; null if no instance in any status has it. */
+    @Nullable
+    ServiceNames port(String name) {
+        return parts().ports().contains(name) ? subset(List.of(), name) : null;
+    }
+
+    private ServiceNames subset(List<String> tags, String port) {
+        return subsets.computeIfAbsent(new Target(view.name(), tags, List.of(), List.of(), port), target -> {
+            ServiceView selected = view.select(target);
+            cached.accept(ServiceNamesCache.SERVICE_BYTES
+                    + (long) COPY_BYTES * (tags.size() + selected.instances().size()));
+            return new ServiceNames(selected, serviceSuffix, balance, cached);
+        });
+    }
+
+    /** Resolves the protocol of RFC 2782. Any other than TCP is a tag, as in Consul, or else a port. */
+    @Nullable
+    EndpointGroup protocol(String label) {
+        EndpointGroup group = label.equals(TCP) ? all : tag(label.substring(1));
+        return group != null ? group : below(List.of(label, TCP));
+    }
+
+    private @Nullable EndpointGroup withoutPort(List<String> labels) {
         if (labels.isEmpty()) {
             return all;
         }
@@ -80,6 +131,11 @@ final class ServiceNames {
         }
         String name = String.join(".", labels);
         EndpointGroup named = tag(name) != null ? tag(name) : instance(Labels.of(DnsQuery.unescaped(name)));
+        if (named == null
+                && labels.size() <= Target.MAX_LEADING_TAGS
+                && parts().tags().keySet().containsAll(labels)) {
+            return subset(labels.stream().map(DnsQuery::unescaped).toList(), "").all;
+        }
         return named == null && hasNamesBelow(id, name) ? new EndpointGroup(List.of(), serviceSuffix) : named;
     }
 
@@ -121,8 +177,7 @@ final class ServiceNames {
     }
 
     /** Returns the endpoints with a tag; null if no instance in any status has it. */
-    @Nullable
-    EndpointGroup tag(String tag) {
+    private @Nullable EndpointGroup tag(String tag) {
         return parts().tags().get(tag);
     }
 
@@ -139,25 +194,31 @@ final class ServiceNames {
         Map<String, Instance> instances = new HashMap<>();
         Map<String, List<Instance>> tags = new HashMap<>();
         Map<String, List<Instance>> zones = new HashMap<>();
+        Set<String> ports = new HashSet<>();
         for (Instance instance : view.instances()) {
+            ports.addAll(instance.ports().keySet());
             instances.put(instance.id(), instance);
-            instance.tags().stream().filter(DnsRecord::isDomainName).forEach(tag -> add(tags, tag, instance));
-            add(zones, instance.zone(), instance);
+            instance.tags().stream()
+                    .filter(DnsRecord::isDomainName)
+                    .map(DnsQuery::normalizedName)
+                    .distinct()
+                    .forEach(tag -> add(tags, tag, instance));
+            add(zones, DnsQuery.normalizedName(instance.zone()), instance);
         }
-        cached.accept(INDEX_BYTES * (instances.size() + 4L * tags.size() + 4L * zones.size()));
-        return new Parts(instances, groups(tags), groups(zones));
+        cached.accept(INDEX_BYTES * (instances.size() + ports.size() + 4L * tags.size() + 4L * zones.size()));
+        return new Parts(instances, groups(tags), groups(zones), ports);
     }
 
     private static void add(Map<String, List<Instance>> lists, String name, Instance instance) {
-        List<Instance> list = lists.computeIfAbsent(DnsQuery.normalizedName(name), missing -> new ArrayList<>());
-        if (instance.isEndpoint()) {
-            list.add(instance);
-        }
+        lists.computeIfAbsent(name, missing -> new ArrayList<>()).add(instance);
     }
 
     private Map<String, EndpointGroup> groups(Map<String, List<Instance>> lists) {
         Map<String, EndpointGroup> groups = new HashMap<>();
-        lists.forEach((name, list) -> groups.put(name, new EndpointGroup(list, serviceSuffix, balance, cached)));
+        lists.forEach((name, list) -> {
+            cached.accept(view.rules().split().isEmpty() ? 0 : (long) COPY_BYTES * list.size());
+            groups.put(name, new EndpointGroup(view.rules().endpointsOf(list), serviceSuffix, balance, cached));
+        });
         return groups;
     }
 }

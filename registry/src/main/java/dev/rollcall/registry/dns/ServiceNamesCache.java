@@ -17,7 +17,7 @@ final class ServiceNamesCache {
     /** Memory of records and indexes. All are dropped when this much has been built. */
     static final long MAX_BYTES = HeapShares.ofThisProcess().dnsCacheBytes();
 
-    private static final int SERVICE_BYTES = 400;
+    static final int SERVICE_BYTES = 400;
 
     private final String serviceSuffix;
     private final DnsBalance balance;

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Indexes the addresses and the tags of a snapshot, each on the first query that needs it. */
 final class TableNames implements DnsCatalog {
@@ -55,7 +56,7 @@ final class TableNames implements DnsCatalog {
     private static Set<String> tags(TableSnapshot snapshot) {
         return snapshot.services().stream()
                 .flatMap(service -> service.instances().stream())
-                .flatMap(instance -> instance.tags().stream())
+                .flatMap(instance -> Stream.concat(instance.tags().stream(), instance.ports().keySet().stream()))
                 .distinct()
                 .filter(DnsRecord::isDomainName)
                 .map(DnsQuery::normalizedName)

@@ -12,6 +12,8 @@ import dev.rollcall.registry.fixture.Records;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
+import dev.rollcall.registry.model.ServiceAttributes;
+import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.table.EndpointTable;
 import io.netty.handler.codec.dns.DnsRecordType;
@@ -399,5 +401,70 @@ class DnsZoneTest {
                 DnsResponseCode.SERVFAIL,
                 resolver.resolveShort("_canary.service.rollcall.", DnsRecordType.A)
                         .code());
+    }
+
+    private void putShop(String id, Map<String, Integer> ports, String... tags) {
+        put(Instance.builder("shop", id, new AgentIdentity("agent-x", 1))
+                .address("10.0.1.1", 80)
+                .zone("a")
+                .weight(100)
+                .tags(List.of(tags))
+                .details(InstanceDetails.NONE.withAttributes(ServiceAttributes.NONE.withPorts(ports)))
+                .build());
+        Await.until(id + " is listed", () -> !shop(id + ".shop").isEmpty());
+    }
+
+    /** Returns weight, port and id of each SRV record. */
+    private String shop(String name) {
+        return String.join(", ", data(resolve(name, DnsRecordType.SRV)))
+                .replaceAll("\\b0 |\\.shop\\.service\\.rollcall\\.", "");
+    }
+
+    @Test
+    void resolvesNamedPortsUnlessATagHasTheName() {
+        putShop("s1", Map.of("http", 80, "grpc", 91), "canary", "v2");
+        putShop("s2", Map.of("http", 80, "grpc", 92), "v2");
+        putShop("s3", Map.of(), "canary");
+        for (String name : List.of(
+                "_shop._grpc",
+                "_shop._grpc.rollcall",
+                "_grpc._tcp.shop",
+                "grpc.port.shop",
+                "grpc.port.a.zone.shop",
+                "shop.service.grpc.port.rollcall",
+                "shop.service.grpc.port.dc1.dc.rollcall",
+                "_shop._tcp.service.grpc.port.rollcall")) {
+            assertEquals("100 91 s1, 100 92 s2", shop(name), name);
+            assertFalse(zone.isOfOtherCluster(zone.complete(name), "dc1"), name);
+            for (String above = zone.complete(name);
+                    !above.isEmpty();
+                    above = above.substring(above.indexOf('.') + 1)) {
+                assertEquals(
+                        DnsResponseCode.NOERROR, resolve(above, DnsRecordType.A).code(), above);
+            }
+        }
+        assertEquals("100 91 s1", shop("_grpc._tcp.canary.shop"));
+        assertEquals("100 91 s1", shop("canary.shop.service.grpc.port.rollcall"));
+        assertEquals("100 80 s1", shop("canary.v2.shop"));
+        for (String name : List.of(
+                "_shop._ftp", "_ftp._tcp.shop", "shop.service.ftp.port.rollcall", "port.orders", "canary.v3.shop")) {
+            assertEquals(
+                    DnsResponseCode.NXDOMAIN, resolve(name, DnsRecordType.SRV).code(), name);
+        }
+        putShop("s4", Map.of(), "grpc", "grpc.port");
+        assertEquals("100 80 s4", shop("_shop._grpc"));
+        assertEquals("100 80 s4", shop("grpc.port.shop"));
+    }
+
+    @Test
+    void everyNameFollowsTheSplit() {
+        store.put(ServiceRules.key("shop"), "{\"split\":{\"canary\":10,\"old\":0}}");
+        putShop("s1", Map.of("http", 80), "canary", "all");
+        putShop("s2", Map.of("http", 80), "all", "ALL");
+        putShop("s3", Map.of("http", 80), "old", "all");
+        for (String name : List.of("shop", "all.shop", "a.zone.shop", "_shop._http")) {
+            assertEquals("1000 80 s1, 9000 80 s2", shop(name), name);
+        }
+        assertEquals("100 80 s3", shop("old.shop"));
     }
 }

@@ -20,7 +20,7 @@ public record InstanceSearch(By by, String value) {
     public enum By {
         ADDRESS,
         AGENT,
-        /** Finds one instance at most. */
+        /** A tag or the name of a port, which DNS writes alike. Finds one instance at most. */
         TAG;
 
         /** Returns the name of the query parameter. */
@@ -40,7 +40,7 @@ public record InstanceSearch(By by, String value) {
                 instance.address().equals(value)
                         || (value.contains(":") && instance.address().contains(":") && isSame(instance.address()));
             case AGENT -> instance.agent().id().equalsIgnoreCase(value);
-            case TAG -> instance.tags().stream().anyMatch(value::equalsIgnoreCase);
+            case TAG -> instance.hasTag(value) || instance.ports().containsKey(value);
         };
     }
 
