@@ -33,6 +33,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -201,7 +202,7 @@ final class CatalogRoutes {
     /** Instances of one service in any status. */
     void service(RoutingContext context) {
         Predicate<ServiceEntry> selected = tags(context).and(nodeMeta(context));
-        list(context, CATALOG, entries -> entries.filter(selected));
+        list(context, CATALOG, entries -> entries.filter(selected), SplitEntries::of);
     }
 
     /** Instances of one service with their health checks. */
@@ -217,16 +218,25 @@ final class CatalogRoutes {
                 namesAgent ? HEALTH_OF_AGENT : HEALTH,
                 entries -> entries.filter(selected)
                         .filter(entry ->
-                                !onlyPassing || Check.worst(entry.allChecks()).equals(Check.PASSING)));
+                                !onlyPassing || Check.worst(entry.allChecks()).equals(Check.PASSING)),
+                (view, found) -> SplitEntries.of(view, found).filter(entry -> !onlyPassing || !entry.withheld()));
     }
 
     void checksOfService(RoutingContext context) {
         Predicate<ServiceEntry> selected = nodeMeta(context);
-        list(context, NodeRoutes.CHECKS, entries -> entries.filter(selected).flatMap(entry -> entry.checks().stream()));
+        list(
+                context,
+                NodeRoutes.CHECKS,
+                entries -> entries.filter(selected).flatMap(entry -> entry.checks().stream()),
+                (view, checks) -> checks.get());
     }
 
+    /** @param split applies the split to the content that has passed the filter */
     private <T> void list(
-            RoutingContext context, Elements<T> elements, Function<Stream<ServiceEntry>, Stream<T>> content) {
+            RoutingContext context,
+            Elements<T> elements,
+            Function<Stream<ServiceEntry>, Stream<T>> content,
+            BiFunction<ServiceView, Supplier<Stream<T>>, Stream<T>> split) {
         if (isOfServers(context)) {
             Predicate<Instance> named = instance -> instance.service().equals(Nodes.SERVICE);
             TableQueries.read(
@@ -241,7 +251,17 @@ final class CatalogRoutes {
             definitions.read(context, elements.equals(CATALOG) ? List.of() : List.of(view), read -> {
                 Supplier<Stream<T>> entries =
                         () -> content.apply(nearFirst(context, view).map(entry -> entry.with(read)));
-                queries.list(context, read.isEmpty() ? view : read, elements, entries);
+                if (TableQueries.hasFilter(context)) {
+                    TableQueries.read(
+                            context,
+                            queries.matching(context, elements, entries.get())
+                                    .map(some -> split.apply(view, some::stream)),
+                            shown -> queries.send(
+                                    context,
+                                    TableQueries.format(context, elements).parts(shown.iterator())));
+                } else {
+                    queries.list(context, read.isEmpty() ? view : read, elements, () -> split.apply(view, entries));
+                }
             });
         });
     }
@@ -262,8 +282,7 @@ final class CatalogRoutes {
         List<String> tags = context.request().params().getAll("tag").stream()
                 .filter(tag -> !tag.isEmpty())
                 .toList();
-        return entry ->
-                tags.stream().allMatch(tag -> entry.instance().tags().stream().anyMatch(tag::equalsIgnoreCase));
+        return entry -> tags.stream().allMatch(entry.instance()::hasTag);
     }
 
     private static Predicate<ServiceEntry> nodeMeta(RoutingContext context) {

@@ -52,6 +52,12 @@ record Check(
         return new Check(node, null, NodeState.AGENT_CHECK, "Serf Health Status", status, "", output, "");
     }
 
+    /** Many clients ignore weights and select by the checks, so an instance without a share needs a critical one. */
+    static Check ofSplit(ServiceEntry entry) {
+        String notes = "The split of the service gives this instance no traffic.";
+        return new Check(entry, "_service_split:" + entry.id(), "Traffic Split", CRITICAL, notes, "", "");
+    }
+
     static Check of(Node node, NodeState.Check check) {
         String status = consulStatus(check.status());
         String type = consulType(check.type());

@@ -17,14 +17,21 @@ import java.util.Objects;
  *
  * @param index index of the last change of its service
  * @param definitions see {@link CheckDefinitions#read}
+ * @param withheld whether it is healthy, but a split gives it no traffic
  */
-record ServiceEntry(Instance instance, Attributes attributes, Node node, long index, Map<String, String> definitions) {
+record ServiceEntry(
+        Instance instance,
+        Attributes attributes,
+        Node node,
+        long index,
+        Map<String, String> definitions,
+        boolean withheld) {
 
     private static final Attributes SERVER = new Attributes(new JsonObject());
 
     static ServiceEntry of(Instance instance, String datacenter, long index) {
         Attributes attributes = Attributes.of(instance.details().attributes());
-        return new ServiceEntry(instance, attributes, Node.of(instance, datacenter, index), index, Map.of());
+        return new ServiceEntry(instance, attributes, Node.of(instance, datacenter, index), index, Map.of(), false);
     }
 
     /** Returns the entry of an agent that holds the store, in the service {@code consul}. */
@@ -33,11 +40,24 @@ record ServiceEntry(Instance instance, Attributes attributes, Node node, long in
         InstanceDetails details = member.details()
                 .withAttributes(
                         ServiceAttributes.NONE.withNames("", Nodes.SERVICE).withAddressInherited(true));
-        return new ServiceEntry(member.withDetails(details), SERVER, node, node.index(), Map.of());
+        return new ServiceEntry(member.withDetails(details), SERVER, node, node.index(), Map.of(), false);
     }
 
     ServiceEntry with(Map<String, String> read) {
-        return new ServiceEntry(instance, attributes, node, index, read);
+        return new ServiceEntry(instance, attributes, node, index, read, withheld);
+    }
+
+    /** Returns this entry with the weight that a split gives it in any status; 0 for no traffic. */
+    ServiceEntry withShare(int weight) {
+        InstanceDetails details = instance.details();
+        ServiceAttributes weighted = details.attributes().withWeights(new StatusWeights(weight, weight));
+        return new ServiceEntry(
+                instance.withDetails(details.withAttributes(weighted)),
+                attributes,
+                node,
+                index,
+                definitions,
+                weight == 0);
     }
 
     JsonObject definitionOf(String check) {
@@ -67,6 +87,9 @@ record ServiceEntry(Instance instance, Attributes attributes, Node node, long in
     List<Check> allChecks() {
         List<Check> all = node.checks();
         all.addAll(checks());
+        if (withheld) {
+            all.add(Check.ofSplit(this));
+        }
         return all;
     }
 
