@@ -9,7 +9,7 @@ import java.util.StringJoiner;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Describes how zone, weight, tags and metadata of an instance have changed. */
+/** Describes how zone, weight, named ports, tags and metadata of an instance have changed. */
 final class DefinitionChange {
     /** Several changes have to fit into the reason of one event. */
     private static final int MAX_VALUE = 64;
@@ -20,6 +20,9 @@ final class DefinitionChange {
         StringJoiner text = new StringJoiner("; ");
         add(text, "zone", before.zone(), now.zone());
         add(text, "weight", String.valueOf(before.weight()), String.valueOf(now.weight()));
+        if (!before.ports().equals(now.ports())) {
+            add(text, "ports", before.ports().toString(), now.ports().toString());
+        }
         if (!before.tags().equals(now.tags())) {
             text.add("tags from " + shown(tags(before, now)) + " to " + shown(tags(now, before)));
         }

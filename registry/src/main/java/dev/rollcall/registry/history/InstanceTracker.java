@@ -78,7 +78,8 @@ final class InstanceTracker {
                     pair.createRevision(),
                     pair.lease(),
                     instance.agent().epoch(),
-                    Objects.hash(instance.zone(), instance.weight(), instance.tags(), instance.meta()),
+                    Objects.hash(
+                            instance.zone(), instance.weight(), instance.tags(), instance.meta(), instance.ports()),
                     details.users().drain(),
                     overrideReason(details.override()));
         }

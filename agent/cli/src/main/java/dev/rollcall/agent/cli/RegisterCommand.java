@@ -1,11 +1,15 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.cli.http.RegisteredNames;
+import dev.rollcall.registry.model.CheckTags;
+import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
+import dev.rollcall.registry.model.NamedPorts;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -29,8 +33,12 @@ final class RegisterCommand extends RemoteCommand {
     @Option(names = "--address", required = true, paramLabel = "HOST", description = "host name or IP address")
     private String address = "";
 
-    @Option(names = "--port", required = true, paramLabel = "PORT", description = "port of the service")
-    private int port;
+    @Option(
+            names = "--port",
+            required = true,
+            paramLabel = "[NAME=]PORT",
+            description = "port of the service; can be repeated with names")
+    private List<String> ports = new ArrayList<>();
 
     @Option(names = "--id", paramLabel = "ID", description = "ID of the instance (default: SERVICE-ADDRESS-PORT)")
     private @Nullable String id;
@@ -55,6 +63,9 @@ final class RegisterCommand extends RemoteCommand {
                             + " grpcs://..; can be repeated. The default host is --address. Without a check, the instance is always passing")
     private List<String> checks = new ArrayList<>();
 
+    @Option(names = "--check-tag", paramLabel = "TAG=URL", description = "check that sets a tag; can be repeated")
+    private List<String> tagChecks = new ArrayList<>();
+
     @Option(names = "--check-interval", paramLabel = "TIME", description = "time between checks, like 10s")
     private @Nullable String interval;
 
@@ -64,23 +75,34 @@ final class RegisterCommand extends RemoteCommand {
     @Override
     public Integer call() {
         InstanceName name = InstanceName.parse(this, service, id);
-        if (checks.isEmpty() && (interval != null || timeout != null)) {
+        if (checks.isEmpty() && tagChecks.isEmpty() && (interval != null || timeout != null)) {
             throw usage("--check-interval and --check-timeout need a --check");
         }
-        JsonObject request = withoutNulls(new JsonObject()
-                .put("service", name.service())
-                .put("id", name.hasId() ? name.id() : null)
-                .put("address", address)
-                .put("port", port)
-                .put("zone", zone)
-                .put("tags", tags.isEmpty() ? null : new JsonArray(tags))
-                .put("meta", meta.isEmpty() ? null : meta())
-                .put("weight", weight)
-                .put("checks", checks.isEmpty() ? null : checks()));
+        JsonObject request;
+        try {
+            request = request(name);
+        } catch (InvalidServiceException e) {
+            throw usage(String.valueOf(e.getMessage()));
+        }
         JsonReader added = agentHttp().send("POST", "/v1/external", request.encode(), "id", AgentHttp.OWNER_TIMEOUT);
         String instance = RegisteredNames.service(added) + "/" + (name.hasId() ? name.id() : added.text("id"));
         printResult(added.source(), instance + " is registered, status " + added.text("status"));
         return 0;
+    }
+
+    private JsonObject request(InstanceName name) {
+        Map<String, Integer> named = NamedPorts.ofFlag(ports);
+        return withoutNulls(new JsonObject()
+                .put("service", name.service())
+                .put("id", name.hasId() ? name.id() : null)
+                .put("address", address)
+                .put("port", NamedPorts.defaultOfFlag(ports))
+                .put("ports", named.isEmpty() ? null : named)
+                .put("zone", zone)
+                .put("tags", tags.isEmpty() ? null : new JsonArray(tags))
+                .put("meta", meta.isEmpty() ? null : meta())
+                .put("weight", weight)
+                .put("checks", checks.isEmpty() && tagChecks.isEmpty() ? null : checks()));
     }
 
     private JsonObject meta() {
@@ -100,10 +122,13 @@ final class RegisterCommand extends RemoteCommand {
 
     private JsonArray checks() {
         JsonArray all = new JsonArray();
-        for (String target : checks) {
-            all.add(withoutNulls(JsonObject.of("target", target, "interval", interval, "timeout", timeout)));
-        }
+        checks.forEach(target -> all.add(check(target, null)));
+        tagChecks.stream().map(CheckTags::ofFlag).forEach(one -> all.add(check(one.getValue(), one.getKey())));
         return all;
+    }
+
+    private JsonObject check(String target, @Nullable String tag) {
+        return withoutNulls(JsonObject.of("target", target, "tag", tag, "interval", interval, "timeout", timeout));
     }
 
     private static JsonObject withoutNulls(JsonObject json) {

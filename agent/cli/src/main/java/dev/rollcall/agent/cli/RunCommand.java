@@ -120,7 +120,11 @@ final class RunCommand extends LastingCommand {
         List<String> flags = new ArrayList<>(List.of("--join=" + members));
         // An agent without a name has that of its host, which other agents of this host would share.
         String name = orVariable(agentName, "ROLLCALL_NAME");
-        flags.add("--name=" + (name != null ? name : HostName.of(Map.of()) + "-" + service.id()));
+        try {
+            flags.add("--name=" + (name != null ? name : HostName.of(Map.of()) + "-" + service.id()));
+        } catch (InvalidServiceException e) {
+            throw usage(String.valueOf(e.getMessage()));
+        }
         CommandSpec ofService = Objects.requireNonNull(spec.mixins().get("service"));
         for (OptionSpec option : parsed.matchedOptionsSet()) {
             if (ofService.findOption(option.longestName()) != null) {

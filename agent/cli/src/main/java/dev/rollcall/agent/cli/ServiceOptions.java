@@ -4,6 +4,7 @@ import dev.rollcall.net.Authority;
 import dev.rollcall.net.registration.AgentRegistration;
 import dev.rollcall.net.text.HostNames;
 import dev.rollcall.registry.model.CheckAction;
+import dev.rollcall.registry.model.NamedPorts;
 import dev.rollcall.registry.model.ServiceDefinition;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
@@ -26,8 +27,12 @@ final class ServiceOptions {
     @Option(names = "--service", required = true, paramLabel = "NAME", description = "name of the service")
     private String name = "";
 
-    @Option(names = "--service-port", required = true, paramLabel = "PORT", description = "port of the process")
-    private int port;
+    @Option(
+            names = "--service-port",
+            required = true,
+            paramLabel = "[NAME=]PORT",
+            description = "port of the process; can be repeated with names")
+    private List<String> ports = new ArrayList<>();
 
     @Option(names = "--service-id", paramLabel = "ID", description = "ID of the instance (default: from name and port)")
     private @Nullable String id;
@@ -100,7 +105,11 @@ final class ServiceOptions {
 
     /** Returns an ID that is unique on this host. */
     String id() {
-        return id != null ? id : AgentRegistration.defaultId(name, address == null ? "" : address, port);
+        return id != null ? id : AgentRegistration.defaultId(name, address == null ? "" : address, port());
+    }
+
+    private int port() {
+        return NamedPorts.defaultOfFlag(ports);
     }
 
     String name() {
@@ -119,7 +128,8 @@ final class ServiceOptions {
     void validate() {
         ServiceDefinition.Builder service = ServiceDefinition.registeredAs(name).registeredId(id());
         tags.forEach(service::tag);
-        service.address(address).port(port).weight(weight).build();
+        NamedPorts.ofFlag(ports).forEach(service::port);
+        service.address(address).port(port()).weight(weight).build();
         require(ttl.toSeconds() >= ServiceDefinition.MIN_TTL_SECONDS, "--ttl must be at least 2s");
         require(rise == null || (rise >= 1 && rise <= 100), "--check-rise must be 1 to 100");
         require(fall == null || (fall >= 1 && fall <= 100), "--check-fall must be 1 to 100");
@@ -134,10 +144,11 @@ final class ServiceOptions {
 
     /** Returns the entry without ID and checks. */
     Map<String, Object> entry() {
-        Map<String, Object> entry = new HashMap<>(Map.of("name", name, "port", port, "zone", zone, "weight", weight));
+        Map<String, Object> entry = new HashMap<>(Map.of("name", name, "port", port(), "zone", zone, "weight", weight));
         entry.put("address", address == null ? "" : address);
         entry.put("tags", tags.stream().distinct().toList());
         entry.put("meta", meta);
+        entry.put("ports", NamedPorts.ofFlag(ports));
         return entry;
     }
 
@@ -145,7 +156,7 @@ final class ServiceOptions {
     List<Map<String, Object>> checks(String agentAddress) {
         String host = address == null ? agentAddress : HostNames.require("--service-address", address);
         return checks.isEmpty()
-                ? List.of(check("tcp://" + new Authority(host, port)))
+                ? List.of(check("tcp://" + new Authority(host, port())))
                 : checks.stream().map(this::check).toList();
     }
 

@@ -115,14 +115,18 @@ public final class Registrar {
                 }));
     }
 
-    /** Keeps what a client cannot write back if it knows only weights by status: a finer weight, the TTL, and the default check. */
+    /** Keeps what a client cannot write back if it knows only weights by status: a finer weight, the TTL, named ports, and the default check. */
     private static ServiceDefinition merged(ServiceDefinition given, List<LocalService> sameId) {
         ServiceDefinition.Builder merged = given.toBuilder();
         for (LocalService local : sameId) {
             Instance earlier = local.instance();
             if (LocalViews.sharesIds(local) && earlier.service().equals(given.name())) {
                 merged.ttl(Duration.ofSeconds(earlier.ttlSeconds()))
-                        .portCheck(given.port() != 0 && !local.checks().isEmpty());
+                        .portCheck(
+                                given.port() != 0 && !earlier.details().checks().isEmpty());
+                if (given.port() == earlier.port() && given.attributes().ports().isEmpty()) {
+                    merged.attributes(sent -> sent.withPorts(earlier.ports()));
+                }
                 if (StatusWeights.of(earlier.weight()).equals(given.attributes().weights())) {
                     merged.weight(earlier.weight());
                 }

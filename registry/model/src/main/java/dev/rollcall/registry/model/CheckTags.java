@@ -1,6 +1,7 @@
 package dev.rollcall.registry.model;
 
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apiguardian.api.API;
@@ -35,6 +36,15 @@ public final class CheckTags {
     /** Whether a stored instance has such a tag that the wanted one lacks. */
     public static boolean isAnyLost(Instance stored, Instance wanted) {
         return of(stored).stream().anyMatch(tag -> stored.hasTag(tag) && !wanted.hasTag(tag));
+    }
+
+    /** Splits {@code TAG=CHECK}. The error does not contain the text, which can have a secret. */
+    public static Map.Entry<String, String> ofFlag(String text) {
+        String[] parts = text.split("=", 2);
+        if (parts.length < 2 || parts[0].isBlank() || parts[0].contains("://")) {
+            throw new InvalidServiceException("a check with a tag has the form primary=http://127.0.0.1:8008/primary");
+        }
+        return Map.entry(parts[0].strip(), parts[1].strip());
     }
 
     static List<String> merged(List<String> tags, List<String> decided, Predicate<String> passes) {

@@ -3,6 +3,7 @@ package dev.rollcall.registry.model;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.apiguardian.api.API;
@@ -14,6 +15,34 @@ public final class NamedPorts {
     private static final int MAX = 32;
 
     private NamedPorts() {}
+
+    /** Parses the values of a flag that have the form {@code NAME=PORT}, and skips the others. */
+    public static Map<String, Integer> ofFlag(List<String> values) {
+        Map<String, Integer> ports = Map.of();
+        for (String value : values) {
+            String[] parts = value.split("=", 2);
+            ports = parts.length == 1 ? ports : with(ports, parts[0].strip(), number(parts[1]));
+        }
+        return ports;
+    }
+
+    /** Returns the value of a flag that has no name, else the first port. */
+    public static int defaultOfFlag(List<String> values) {
+        List<String> plain =
+                values.stream().filter(value -> !value.contains("=")).toList();
+        if (plain.size() > 1) {
+            throw new InvalidServiceException("only one port can be the default: name the others, as in grpc=9090");
+        }
+        return plain.isEmpty() ? ofFlag(values).values().stream().findFirst().orElse(0) : number(plain.get(0));
+    }
+
+    private static int number(String text) {
+        try {
+            return Integer.parseInt(text.strip());
+        } catch (NumberFormatException malformed) {
+            throw new InvalidServiceException("'" + text + "' is not a port: write 8080 or grpc=9090");
+        }
+    }
 
     static Map<String, Integer> copyOf(Map<String, Integer> ports) {
         if (ports instanceof SmallMap) {

@@ -26,6 +26,9 @@ final class ConsulFallback {
         if (service.remove("zone") instanceof String zone) {
             service.put("Locality", Map.of("Zone", zone));
         }
+        if (service.remove("ports") instanceof Map<?, ?> ports && !ports.isEmpty()) {
+            service.put("Ports", ConsulPorts.of(ports, entry.getOrDefault("port", 0)));
+        }
         int weight = service.remove("weight") instanceof Integer given ? given : WEIGHT_UNIT;
         // Agents before 0.2.0 know only the first form.
         if (weight % WEIGHT_UNIT == 0) {

@@ -5,6 +5,7 @@ import dev.rollcall.net.text.HostNames;
 import dev.rollcall.net.text.Labels;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -26,6 +27,7 @@ public final class RegistrationOptions {
 
     // Modified only while a copy is created. The entry has the format of the services file.
     private final Map<String, Object> entry = new HashMap<>();
+    private final Map<String, Integer> ports = new LinkedHashMap<>();
     private Supplier<HealthReport> health = HealthReport::passing;
     private Duration ttl = Duration.ofSeconds(10);
     private Duration drainDelay = Duration.ofSeconds(3);
@@ -51,6 +53,7 @@ public final class RegistrationOptions {
     private RegistrationOptions with(Consumer<RegistrationOptions> change) {
         RegistrationOptions copy = new RegistrationOptions(service, port);
         copy.entry.putAll(entry);
+        copy.ports.putAll(ports);
         copy.health = health;
         copy.ttl = ttl;
         copy.drainDelay = drainDelay;
@@ -61,6 +64,12 @@ public final class RegistrationOptions {
     /** Sets the host name or IP address that clients connect to; by default that of the agent's host. */
     public RegistrationOptions withAddress(String host) {
         return with(copy -> copy.entry.put("address", HostNames.require("address", host)));
+    }
+
+    /** Adds a port that clients select by its name, such as {@code grpc}. The port of {@link #of} stays the default. */
+    public RegistrationOptions withPort(String name, int number) {
+        require(!ports.containsKey(Objects.requireNonNull(name, "name")), "the port '" + name + "' is named twice");
+        return with(copy -> copy.ports.put(name, number));
     }
 
     /** Sets the zone; by default that of {@link RollcallOptions#withZone}. */
@@ -129,10 +138,10 @@ public final class RegistrationOptions {
         return drainDelay;
     }
 
-    /** Returns the entry without ID and checks. The agent validates zone, tags and metadata. */
+    /** Returns the entry without ID and checks. The agent validates named ports, zone, tags and metadata. */
     Map<String, Object> entry(String defaultZone) {
         Map<String, Object> complete = new HashMap<>(entry);
-        complete.putAll(Map.of("name", service, "port", port));
+        complete.putAll(Map.of("name", service, "port", port, "ports", ports));
         complete.merge("zone", defaultZone, (given, fallback) -> given.equals("") ? fallback : given);
         return complete;
     }

@@ -202,6 +202,11 @@ record CatalogBody(
         if (sameAddress && earlier.attributes().addressInherited()) {
             changed.address(null);
         }
+        if (wasRead
+                && given.port() == earlier.port()
+                && given.attributes().ports().isEmpty()) {
+            changed.attributes(sent -> sent.withPorts(earlier.attributes().ports()));
+        }
         StatusWeights shown = StatusWeights.of(earlier.weight());
         if (wasRead && shown.equals(given.attributes().weights())) {
             changed.weight(earlier.weight());

@@ -60,7 +60,7 @@ final class ServiceRoutes {
             ServiceEntry entry = ServiceEntry.of(service.instance(), datacenter, 0);
             // Clients that compare the checks with their own would deregister one that stands for the status.
             List<Check> checks = entry.checks().stream()
-                    .filter(check -> !service.checks().isEmpty() || check.isMaintenance())
+                    .filter(check -> !service.instance().details().checks().isEmpty() || check.isMaintenance())
                     .map(check -> check.with(service.checks()))
                     .toList();
             // Only a client of Consul, whose labels depend on the agent, expects an empty address.

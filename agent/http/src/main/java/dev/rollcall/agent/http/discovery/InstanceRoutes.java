@@ -28,6 +28,7 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
@@ -65,8 +66,8 @@ public final class InstanceRoutes {
     private static final String SPLIT = "/v1/services/:name/split";
     private static final List<String> OVERRIDE_FIELDS = List.of("drain", "weight", "tags", "reason", "until", "for");
     private static final List<String> SERVICE_FIELDS =
-            List.of("service", "id", "address", "port", "zone", "tags", "meta", "weight", "checks");
-    private static final List<String> CHECK_FIELDS = List.of("target", "interval", "timeout");
+            List.of("service", "id", "address", "port", "ports", "zone", "tags", "meta", "weight", "checks");
+    private static final List<String> CHECK_FIELDS = List.of("target", "http", "tag", "interval", "timeout");
 
     private final Registrar registrar;
     private final ExternalRegistrar external;
@@ -252,7 +253,10 @@ public final class InstanceRoutes {
     }
 
     private Future<JsonObject> register(RoutingContext context, RequestBody body) {
-        if (!body.has("service") || !body.has("address") || body.number("port", 0) == 0) {
+        JsonReader ports = body.child("ports");
+        if (!body.has("service")
+                || !body.has("address")
+                || (body.number("port") == 0 && ports.source().isEmpty())) {
             throw RequestBody.invalid("service, address and a port from 1 to 65535 are required");
         }
         ServiceDefinition.Builder definition = ServiceDefinition.registeredAs(body.text("service"))
@@ -263,6 +267,7 @@ public final class InstanceRoutes {
                 .weight(body.number("weight", ServiceDefinition.DEFAULT_WEIGHT));
         body.texts("tags").stream().distinct().forEach(definition::tag);
         body.textMap("meta").forEach(definition::meta);
+        ports.source().fieldNames().forEach(name -> definition.port(name, ports.number(name)));
         body.objects("checks", json -> check(new RequestBody(json, CHECK_FIELDS), body.text("address")))
                 .forEach(definition::check);
 
@@ -273,13 +278,20 @@ public final class InstanceRoutes {
     }
 
     private static CheckDefinition check(RequestBody check, String address) {
-        String target = check.text("target");
+        if (check.has("target") && check.has("http")) {
+            throw RequestBody.invalid("a check has either target or http");
+        }
+        if (check.isNull("tag") || (check.has("tag") && check.text("tag").isBlank())) {
+            throw RequestBody.invalid("the tag of a check needs a value");
+        }
+        String target = check.text(check.has("http") ? "http" : "target");
         if (!target.contains("://")) {
             throw RequestBody.invalid(
                     "the check of an external service is a URL with http, https, tcp, tls, grpc or grpcs;"
                             + " commands and TTLs are refused, because any voter may run the check");
         }
         return CheckDefinition.of(CheckAction.parse(ExternalService.targetAt(address, target)))
+                .tag(check.text("tag"))
                 .interval(check.duration("interval", CheckDefinition.DEFAULT_INTERVAL))
                 .timeout(check.duration("timeout", CheckDefinition.DEFAULT_TIMEOUT))
                 .build();

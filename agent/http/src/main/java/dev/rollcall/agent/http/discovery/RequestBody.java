@@ -1,6 +1,8 @@
 package dev.rollcall.agent.http.discovery;
 
+import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.GoDuration;
+import dev.rollcall.agent.definition.YamlNode;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.buffer.Buffer;
@@ -23,7 +25,19 @@ final class RequestBody extends JsonReader {
         if (!StandardCharsets.UTF_8.newEncoder().canEncode(json.encode())) {
             throw invalid("a text contains half of a surrogate pair");
         }
+        if (json.containsKey("ports") || json.containsKey("split")) {
+            refuseRepeatedKeys(body);
+        }
         return new RequestBody(json, fields);
+    }
+
+    /** In other bodies the last value of a key counts, as in all releases. */
+    private static void refuseRepeatedKeys(Buffer body) {
+        try {
+            YamlNode.parseBody(body.toString());
+        } catch (ConfigException e) {
+            throw invalid(e.line());
+        }
     }
 
     static RejectedException invalid(String problem) {

@@ -425,7 +425,13 @@ public enum Flag {
             return "APP_NAME";
         }
     },
-    SERVICE_PORT(Section.SERVICE, "PORT", "", "Port of the service.", Trait.APP),
+    SERVICE_PORT(
+            Section.SERVICE,
+            "[NAME=]PORT",
+            "",
+            "Port of the service. Clients get the one without a name, else the first one, unless they select a name.",
+            Trait.APP,
+            Trait.REPEATED),
     SERVICE_ID(
             Section.SERVICE, "ID", "<service>-<address>-<port>", "Instance ID, unique within the service.", Trait.APP),
     SERVICE_ADDRESS(
@@ -450,6 +456,13 @@ public enum Flag {
             "Health check: http://.., https://.., tcp://host:port, tls://host:port, grpc://host:port/service,"
                     + " grpcs://.., 'exec:PROGRAM ARGS', or ttl:30s if the service reports its status. Exit code 1 of"
                     + " a program is only a warning; 2 or more fails.",
+            Trait.APP,
+            Trait.REPEATED),
+    CHECK_TAG(
+            Section.SERVICE,
+            "TAG=URL",
+            "",
+            "Check that sets a tag instead of the status. Each single result counts.",
             Trait.APP,
             Trait.REPEATED),
     CHECK_INTERVAL(Section.SERVICE, "TIME", "2s", "Time between checks.", Trait.APP),

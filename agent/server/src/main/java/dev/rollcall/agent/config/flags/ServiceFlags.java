@@ -7,8 +7,10 @@ import dev.rollcall.agent.definition.CheckConfig;
 import dev.rollcall.registry.local.NodeSettings;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.CheckTags;
 import dev.rollcall.registry.model.CheckTls;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.NamedPorts;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.StatusCodes;
 import java.nio.file.Path;
@@ -17,8 +19,10 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the service flags. */
@@ -104,19 +108,32 @@ final class ServiceFlags {
         }
         try {
             ServiceDefinition.Builder service = ServiceDefinition.registeredAs(name.value())
-                    .port(Settings.parse(port, 0, text -> (int) Values.number(text, 1, 65_535)))
+                    .port(unnamed(port))
                     .registeredId(text(Flag.SERVICE_ID, null))
                     .address(text(Flag.SERVICE_ADDRESS, defaultAddress))
                     .zone(settings.value(Flag.SERVICE_ZONE, zone, text -> text))
                     .weight(settings.number(Flag.SERVICE_WEIGHT, ServiceDefinition.DEFAULT_WEIGHT, 1, 65_535))
                     .ttl(Duration.ofSeconds(
                             settings.value(Flag.TTL, ServiceDefinition.DEFAULT_TTL_SECONDS, Values::seconds)));
+            NamedPorts.ofFlag(port.values()).forEach(service::port);
             labels(service);
             checks().forEach(service::check);
             return service.build();
         } catch (InvalidServiceException e) {
             throw new ConfigException(name.origin() + " " + name.value() + ": " + e.getMessage());
         }
+    }
+
+    /** Returns the last port without a name; 0 for none. */
+    private int unnamed(Settings.Setting ports) throws ConfigException {
+        List<String> plain =
+                ports.values().stream().filter(text -> !text.contains("=")).toList();
+        if (Set.copyOf(plain).size() > 1) {
+            warnings.add(ports.origin() + RepeatedFlags.ONLY_LAST);
+        }
+        Settings.Setting last =
+                plain.isEmpty() ? null : new Settings.Setting(plain, ports.origin(), ports.onStartLine());
+        return Settings.parse(last, 0, text -> (int) Values.number(text, 1, 65_535));
     }
 
     private void labels(ServiceDefinition.Builder service) throws ConfigException {
@@ -143,22 +160,33 @@ final class ServiceFlags {
     }
 
     private List<CheckDefinition> checks() throws ConfigException {
-        Settings.Setting given = settings.get(Flag.CHECK);
-        if (given == null) {
-            for (Flag flag : CHECK_FLAGS) {
-                Settings.Setting option = settings.get(flag);
-                if (option != null) {
-                    throw option.wrong("describes a check: add --check (or ROLLCALL_APP_CHECK)");
-                }
+        Settings.Setting ofStatus = settings.get(Flag.CHECK);
+        Settings.Setting ofTags = settings.get(Flag.CHECK_TAG);
+        Settings.Setting given = ofStatus == null ? ofTags : ofStatus;
+        for (Flag flag : CHECK_FLAGS) {
+            Settings.Setting option = settings.get(flag);
+            boolean threshold = flag == Flag.CHECK_RISE || flag == Flag.CHECK_FALL;
+            if (option != null && (threshold ? ofStatus : given) == null) {
+                throw option.wrong("describes a check: add --check (or ROLLCALL_APP_CHECK)");
             }
+        }
+        if (given == null) {
             return List.of();
         }
         List<CheckAction> actions = new ArrayList<>();
-        for (String text : given.values()) {
-            try {
-                actions.add(CheckConfig.parse(text, warning -> warnings.add(given.origin() + ": " + warning)));
-            } catch (InvalidServiceException | ConfigException e) {
-                throw given.wrong(String.valueOf(e.getMessage()));
+        List<String> tags = new ArrayList<>();
+        for (Settings.Setting flag :
+                Stream.of(ofStatus, ofTags).filter(Objects::nonNull).toList()) {
+            for (String text : flag.values()) {
+                try {
+                    Map.Entry<String, String> check =
+                            flag.equals(ofTags) ? CheckTags.ofFlag(text) : Map.entry("", text);
+                    tags.add(check.getKey());
+                    actions.add(CheckConfig.parse(
+                            check.getValue(), warning -> warnings.add(flag.origin() + ": " + warning)));
+                } catch (InvalidServiceException | ConfigException e) {
+                    throw flag.wrong(String.valueOf(e.getMessage()));
+                }
             }
         }
         List<CheckDefinition> checks = new ArrayList<>();
@@ -173,6 +201,7 @@ final class ServiceFlags {
                 checks.add(check.interval(settings.duration(Flag.CHECK_INTERVAL, defaults.interval()))
                         .timeout(settings.duration(Flag.CHECK_TIMEOUT, defaults.timeout()))
                         .rise(count(Flag.CHECK_RISE, defaults.rise()))
+                        .tag(tags.get(checks.size()))
                         .build());
             }
         } catch (InvalidServiceException e) {

@@ -58,6 +58,35 @@ class ServiceConfigTest {
     }
 
     @Test
+    void flagsVariablesAndFilesAgreeOnPortsAndTagChecks() throws Exception {
+        ServiceDefinition expected = only(
+                "--service db --service-port SQL=5432 --service-port api=8008 --check-tag primary=http://h/p?a=b",
+                Map.of());
+        assertEquals(
+                "5432 {sql=5432, api=8008}",
+                expected.port() + " " + expected.attributes().ports());
+        assertEquals(
+                List.of(CheckDefinition.http("http://h/p?a=b").tag("primary").build()), expected.checks());
+        assertEquals(
+                expected,
+                only(
+                        "--service db",
+                        Map.of(
+                                "ROLLCALL_APP_PORT",
+                                "sql=5432, api=8008",
+                                "ROLLCALL_APP_CHECK_TAG",
+                                "primary=http://h/p?a=b")));
+        Path file = Files.writeString(
+                dir.resolve("s.yaml"),
+                "services: [{name: db, ports: {api: 8008, sql: 5432}, port: 5432, checks: [{http: 'http://h/p?a=b', tag: primary}]}]");
+        assertEquals(expected, only("--services-file " + file, Map.of()));
+        assertEquals(
+                3,
+                only("--service a --service-port b=1 --service-port 2 --service-port 3", Map.of())
+                        .port());
+    }
+
+    @Test
     void zoneOfAgentAndZoneOfServiceAreEachOthersDefault() throws Exception {
         String service = "--service a --service-port 1 ";
         assertEquals("", load(service, Map.of()).discovery().zone());
@@ -136,6 +165,9 @@ class ServiceConfigTest {
                 "--service-port 80|--service-port describes a service: name it with --service (or ROLLCALL_APP_NAME)",
                 "--check tcp://a:1|--check describes a service: name it with --service (or ROLLCALL_APP_NAME)",
                 "--service orders|--service: a service needs its port: add --service-port (or ROLLCALL_APP_PORT)",
+                "--service a --service-port b=1 --service-port B=2|--service a: the port 'b' is named twice: give each port its own name",
+                "--service a --service-port b=x|--service a: 'x' is not a port: write 8080 or grpc=9090",
+                "--service a --service-port 1 --check-tag http://h/?a=b|--check-tag: a check with a tag has the form primary=http://127.0.0.1:8008/primary",
                 "--service orders --service-port 0|--service-port: '0' is not a whole number from 1 to 65535",
                 "--services-file=|--services-file: is empty: name a file or a directory",
                 "--service orders --service-port 80 --check-rise 2|--check-rise: describes a check: add --check (or ROLLCALL_APP_CHECK)",
@@ -208,7 +240,7 @@ class ServiceConfigTest {
                 "services: [{name: a, port: x}]|line 1, column 28: port: 'x' is not a whole number from 1 to 65535",
                 "services: [{name: a, port: 1, checks: [{}]}]|line 1, column 40: a check needs exactly one of http, tcp, grpc, command, ttl",
                 "services: [{name: a, port: 1, checks: [{http: h, tcp: t}]}]|line 1, column 40: a check needs exactly one of http, tcp, grpc, command, ttl",
-                "services: [{name: a, port: 1, checks: [{tcp: 'a:1', every: 2s}]}]|line 1, column 53: unknown key 'every', known are http, tcp, grpc, command, ttl, id, name, notes, deregister-after, initial-status, interval, timeout, rise, fall, tls, heartbeat, ca-file, tls-verify, method, headers, body, status, follow-redirects",
+                "services: [{name: a, port: 1, checks: [{tcp: 'a:1', every: 2s}]}]|line 1, column 53: unknown key 'every', known are http, tcp, grpc, command, ttl, id, name, notes, tag, deregister-after, initial-status, interval, timeout, rise, fall, tls, heartbeat, ca-file, tls-verify, method, headers, body, status, follow-redirects",
                 "services: [{name: a, port: 1, checks: [{tcp: 'a:1', interval: 2}]}]|line 1, column 63: interval: '2' is not a time with a unit such as 500ms, 10s or 5m",
                 "services: [{name: a, port: 1, ttl: 1s}]|line 1, column 12: ttl of 1s is out of range: use whole seconds from 2s to 24h",
                 "services: [{name: a, port: 1, zone: []}]|line 1, column 37: zone needs a value",
