@@ -22,7 +22,7 @@ final class SubsetClusters {
     static final int CLUSTER_BYTES = 1_500;
 
     private static final int INSTANCE_BYTES = 140;
-    private static final Pattern HOST_LABEL = Pattern.compile("[\\w-]{1,63}");
+    private static final Pattern HOST_LABELS = Pattern.compile("[\\w-]{1,63}(\\.[\\w-]{1,63}){0,3}");
 
     private final Map<String, Map<Subset, Protocol.Votes>> byService = new HashMap<>();
     private final BudgetShares shares = new BudgetShares();
@@ -40,7 +40,7 @@ final class SubsetClusters {
         String service = instance.service();
         Set<String> prefixes = new HashSet<>(Set.of(""));
         instance.tags().stream()
-                .filter(HOST_LABEL.asMatchPredicate())
+                .filter(HOST_LABELS.asMatchPredicate())
                 .forEach(tag -> prefixes.add(tag.toLowerCase(Locale.ROOT) + "."));
         for (String prefix : prefixes) {
             if (!prefix.isEmpty()) {

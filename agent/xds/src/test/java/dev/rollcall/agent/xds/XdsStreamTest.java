@@ -449,8 +449,8 @@ class XdsStreamTest {
         assertEquals(
                 "CLUSTER db db:sql primary.db primary.db:sql",
                 client.ask(CLUSTER).next());
-        put(tagged("db", 1, "standby"));
-        assertEquals("CLUSTER db db:sql primary.db primary.db:sql standby.db", client.next());
+        put(tagged("db", 1, "v1.2"));
+        assertEquals("CLUSTER db db:sql primary.db primary.db:sql v1.2.db", client.next());
     }
 
     @Test
