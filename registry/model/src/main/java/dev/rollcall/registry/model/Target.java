@@ -144,7 +144,8 @@ public record Target(String service, List<String> tags, List<String> zones, List
     }
 
     private boolean matches(Instance instance) {
-        return tags.stream().allMatch(instance::hasTag)
+        // The text v1.2.web cannot tell two tags from one with a dot.
+        return (tags.stream().allMatch(instance::hasTag) || instance.hasTag(String.join(".", tags)))
                 && (zones.isEmpty() || zones.contains(instance.zone()))
                 && meta.stream().allMatch(pair -> hasMeta(instance, pair))
                 && (port.isEmpty() || instance.ports().containsKey(port));

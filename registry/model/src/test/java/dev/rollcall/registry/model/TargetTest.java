@@ -42,7 +42,7 @@ class TargetTest {
         Instance one = Instance.builder("db", "a", new AgentIdentity("n1", 1))
                 .address("10.0.0.1", 80)
                 .zone("a")
-                .tags(List.of("Primary", "v2"))
+                .tags(List.of("Primary", "v2", "v2.1"))
                 .meta(Map.of("k", "v=w"))
                 .details(InstanceDetails.NONE.withAttributes(ServiceAttributes.NONE.withPorts(Map.of("grpc", 90))))
                 .build();
@@ -51,6 +51,7 @@ class TargetTest {
                         .map(Instance::port)
                         .toList();
         assertEquals(List.of(80), ports.apply("tag=primary&tag=v2&zone=b&zone=a&meta=k=v=w&meta=k"));
+        assertEquals(List.of(one), Target.candidates("v2.1.db").get(2).select(List.of(one)));
         assertEquals(List.of(90), ports.apply("port=grpc"));
         for (String query : List.of("tag=v2&tag=v3", "tag=", "zone=", "meta=k=v", "meta=", "port=http")) {
             assertEquals(List.of(), ports.apply(query), query);
