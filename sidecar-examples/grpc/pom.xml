@@ -65,6 +65,14 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- Its gateway runs as a process. -->
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-sidecar-examples</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-agent-it</artifactId>
       <type>test-jar</type>
