@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.consul;
 
+import dev.rollcall.net.registration.ConsulPorts;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceAttributes;
 import io.vertx.core.json.DecodeException;
@@ -50,8 +51,8 @@ record Attributes(JsonObject json) {
         return json.getValue(key) instanceof String text ? text : "";
     }
 
-    /** Returns the named ports, with the types that clients expect. */
-    JsonArray ports() {
+    /** Returns the named ports as they were given, with the types that clients expect. */
+    JsonArray ports(Instance instance) {
         JsonArray ports = new JsonArray();
         if (json.getValue(PORTS) instanceof JsonArray stored) {
             for (Object element : stored) {
@@ -63,7 +64,7 @@ record Attributes(JsonObject json) {
                 }
             }
         }
-        return ports;
+        return ports.isEmpty() ? new JsonArray(ConsulPorts.of(instance.ports(), instance.port())) : ports;
     }
 
     /** Returns the ids of the {@link #RENUMBERED} checks by their former ids. */

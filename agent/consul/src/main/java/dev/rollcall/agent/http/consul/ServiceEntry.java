@@ -137,7 +137,7 @@ record ServiceEntry(
         if (!socketPath.isEmpty()) {
             service.put("SocketPath", socketPath);
         }
-        JsonArray ports = attributes.ports();
+        JsonArray ports = attributes.ports(instance);
         if (!ports.isEmpty()) {
             service.put("Ports", ports);
         }
