@@ -44,6 +44,10 @@ final class App {
 
     boolean listening = true;
     int failedProbes;
+    /** Whether its check for the tag passes. */
+    boolean primary = true;
+    /** Whether the running agent has seen that check fail last. */
+    boolean seenAsStandby;
     /** Whether a call to the agent is in flight; an application makes one at a time. */
     boolean calling;
 
@@ -61,7 +65,12 @@ final class App {
     }
 
     List<String> tags() {
-        return List.of("v" + version);
+        return primary ? List.of("v" + version, Routing.TAG) : List.of("v" + version);
+    }
+
+    /** Some versions lack the named port, and the others move it. */
+    Map<String, Integer> ports() {
+        return version % 3 == 2 ? Map.of() : Map.of(Routing.PORT, port + 1_000 + version);
     }
 
     boolean isRegistered() {
@@ -78,7 +87,9 @@ final class App {
                 .address(address)
                 .port(port)
                 .tag(tags().get(0))
+                .attributes(none -> none.withPorts(ports()))
                 .check(check.id(CHECK))
+                .check(CheckDefinition.tcp(address + ":" + port).tag(Routing.TAG))
                 .build();
     }
 

@@ -97,6 +97,11 @@ final class Drills {
         Set<String> failing = endpointsAmong(List.of(app.key(), target.key()));
         host.change(app, world.any(List.of(failure, Reason.DRAINED, Reason.MAINTENANCE)), true);
         world.external.setListening(target, false);
+        App demoted = world.any(world.any(world.hosts).apps);
+        if (world.routing.isStoredAsPrimary(demoted)) {
+            world.occurred(Feature.LOST_TAG_IN_FULL_STORE);
+        }
+        demoted.primary = false;
         // A full store elects no agent, and only members stand in for the checker.
         if (world.membersAreAgents && world.random.nextBoolean()) {
             world.elected().forEach(checker -> checker.kill(true));
@@ -109,6 +114,7 @@ final class Drills {
                     key + " keeps its traffic in a full store");
             world.occurred(Feature.DELETED_FROM_FULL_STORE);
         }
+        world.require(!world.routing.isStoredAsPrimary(demoted), demoted + " keeps its tag in a full store");
         world.store.keys.full(false);
         world.hosts.forEach(Host::start);
         world.events.run(REACTION_MS);

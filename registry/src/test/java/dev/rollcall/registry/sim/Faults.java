@@ -74,6 +74,7 @@ final class Faults {
         injectLater();
         repeat(world.external::change, world.any(List.of(2_000, 6_000, 20_000)));
         repeat(world.weights::override, world.any(List.of(2_000, 6_000, 20_000)));
+        repeat(world.routing::change, world.any(List.of(2_000, 6_000, 20_000)));
         repeat(agent -> agent.lookUp(world.any(World.SERVICES)), 8_000);
     }
 

@@ -4,6 +4,7 @@ import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.local.Reconfiguration;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue.Put;
@@ -78,6 +79,7 @@ final class Host {
                 }
             }
             apps.stream().filter(app -> app.configured).forEach(app -> app.reasons.put(Reason.UNREGISTERED, State.NO));
+            apps.forEach(app -> app.seenAsStandby = false);
             agent = new Agent(world, this);
             agent.link.setCut(cut);
             agent.start();
@@ -204,6 +206,7 @@ final class Host {
     }
 
     private static void registering(App app) {
+        app.seenAsStandby = false;
         if (app.reasons.get(Reason.UNREGISTERED) == State.YES && app.firstReport != null) {
             app.reasons.put(Reason.FAILED_REPORT, State.UNKNOWN);
         }
@@ -264,6 +267,12 @@ final class Host {
         world.trace(name + " writes " + instance.service() + "/" + instance.id() + " as " + instance.status()
                 + " with weight " + instance.weight());
         for (App app : apps) {
+            if (app.seenAsStandby
+                    && app.isRegistered()
+                    && app.key().equals(put.key())
+                    && !InstanceRecord.isHandedOver(put.value())) {
+                world.require(!instance.hasTag(Routing.TAG), name + " writes the standby " + app + " as the primary");
+            }
             // A handover moves the record of an earlier run as it is, if there has been no probe yet.
             boolean moved = put.value().contains("\"handover\"") && app.certainlyOut() == Reason.FAILED_PROBES;
             if (!moved && instance.isEndpoint() && app.key().equals(put.key()) && app.certainlyOut() != null) {

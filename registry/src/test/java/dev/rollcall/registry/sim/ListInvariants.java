@@ -94,6 +94,7 @@ final class ListInvariants {
                 continue;
             }
             world.occurred(Feature.SUSPECT);
+            world.require(!suspect.hasTag(Routing.TAG), "a suspect has the tag of a check");
             Status last = before.get(key(suspect));
             if ((last == Status.CRITICAL || last == Status.DRAINING) && !recovered(key(suspect), from, to)) {
                 throw world.violation(agent + " has made " + key(suspect) + " a suspect, which was " + last);

@@ -94,6 +94,7 @@ final class Simulation {
         world.hosts.forEach(this::checkConverged);
         world.external.checkConverged();
         world.weights.checkConverged();
+        world.routing.checkConverged();
     }
 
     private void checkListedOnce(Host host) {
@@ -114,6 +115,7 @@ final class Simulation {
                         ? instance == null
                                 || status != Status.PASSING
                                 || instance.port() != app.port
+                                || !instance.ports().equals(app.ports())
                                 || !instance.tags().equals(app.tags())
                         : app.certainlyOut() != null && status == Status.PASSING;
                 if (wrong) {

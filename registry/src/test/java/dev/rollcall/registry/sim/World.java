@@ -29,6 +29,7 @@ final class World {
     final List<Host> hosts = new ArrayList<>();
     final ExternalApps external;
     final Weights weights;
+    final Routing routing = new Routing(this);
     final Set<Feature> features = EnumSet.noneOf(Feature.class);
     /** Otherwise the store is like etcd: no agent is a member, and it has no id that a restore changes. */
     final boolean membersAreAgents;
@@ -88,6 +89,10 @@ final class World {
             if (reachable && check.target().startsWith(host.address + ":")) {
                 for (App app : host.apps) {
                     if (check.target().endsWith(":" + app.port)) {
+                        if (check.setsTag()) {
+                            app.seenAsStandby = !app.primary;
+                            return new CheckResult(app.primary ? Outcome.PASS : Outcome.FAIL, "role");
+                        }
                         if (App.CHECK.equals(check.id())) {
                             host.probed(app);
                         }

@@ -7,10 +7,14 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentMonitor;
+import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.model.JsonReader;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.net.URI;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs Patroni and PostgreSQL with the configuration of the examples, on a cluster of three members. Only names, ports,
  * paths and times are replaced. Skipped if one of them is not installed.
  */
-@LongTest(seconds = 100)
+@LongTest(seconds = 140)
 class PatroniIT {
     private static final String PASSWORD = "change-me";
     private static final int ROWS = 1_000;
@@ -198,6 +202,46 @@ class PatroniIT {
         Await.until("the replica is the leader", 3 * TTL_SECONDS, replica::isLeader);
         replica.query("INSERT INTO numbers VALUES (0)");
         assertEquals(String.valueOf(ROWS + 1), replica.query(count));
+    }
+
+    @Test
+    void primaryOfTheServiceFollowsASwitchover() throws Exception {
+        assumeClient("etcd");
+        Callers callers = new Callers(null);
+        for (int agent : List.of(0, TestCluster.VOTERS)) {
+            Server server =
+                    new Server("pg" + agent, agent, config -> config.replaceAll("loop_wait: \\d+", "loop_wait: 1"));
+            servers.add(server);
+            String request =
+                    "PUT /v1/services/db/instances/pg%d {address: 127.0.0.1, port: %d, checks: [{http: http://127.0.0.1:%d/primary, tag: primary}]}"
+                            .formatted(agent, server.ports.get(1), server.ports.get(0));
+            HttpResponse<String> response = callers.send(
+                    Callers.Who.LOCAL, URI.create(cluster.url(agent)).getPort(), request);
+            assertEquals(200, response.statusCode(), response.body());
+            server.awaitLog(agent == 0 ? "initialized a new cluster" : "a secondary, and following a leader");
+        }
+        awaitOnlyPrimary(servers.get(0));
+
+        String switchover = "patronictl -c \"$0\" switchover --force --candidate pg" + TestCluster.VOTERS;
+        Program.run(
+                0, List.of("sh", "-c", switchover, directory.resolve("pg0.yml").toString()));
+
+        awaitOnlyPrimary(servers.get(1));
+    }
+
+    private void awaitOnlyPrimary(Server server) {
+        Await.until(
+                "both are healthy, and primary.db is the one that accepts writes",
+                90,
+                () -> portsOf("db").size() == 2
+                        && portsOf("primary.db").equals(List.of(server.ports.get(1)))
+                        && server.isLeader());
+    }
+
+    private List<Integer> portsOf(String target) throws IOException, InterruptedException {
+        return new JsonReader(
+                        new JsonObject(cluster.get(1, "/v1/services/" + target).body()))
+                .objects("endpoints", endpoint -> endpoint.getInteger("port"));
     }
 
     /**
