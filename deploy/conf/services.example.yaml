@@ -15,3 +15,9 @@ services:
       - http: http://127.0.0.1:8081/health
         interval: 5s
         timeout: 2s
+
+  # The first port is the default. primary.db names the instance that Patroni has made the primary.
+  - name: db
+    ports: {sql: 5432, patroni: 8008}
+    checks:
+      - {http: http://127.0.0.1:8008/primary, tag: primary}
