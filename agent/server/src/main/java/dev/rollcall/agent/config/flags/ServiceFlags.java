@@ -165,8 +165,8 @@ final class ServiceFlags {
         Settings.Setting given = ofStatus == null ? ofTags : ofStatus;
         for (Flag flag : CHECK_FLAGS) {
             Settings.Setting option = settings.get(flag);
-            boolean threshold = flag == Flag.CHECK_RISE || flag == Flag.CHECK_FALL;
-            if (option != null && (threshold ? ofStatus : given) == null) {
+            boolean onlyForStatus = flag == Flag.CHECK_RISE || flag == Flag.CHECK_FALL || flag == Flag.CHECK_STATUS;
+            if (option != null && (onlyForStatus ? ofStatus : given) == null) {
                 throw option.wrong("describes a check: add --check (or ROLLCALL_APP_CHECK)");
             }
         }
@@ -191,7 +191,7 @@ final class ServiceFlags {
         }
         List<CheckDefinition> checks = new ArrayList<>();
         try {
-            for (CheckAction action : withHttpOptions(withTls(actions))) {
+            for (CheckAction action : withHttpOptions(withTls(actions), tags)) {
                 CheckDefinition.Builder check = CheckDefinition.of(action);
                 CheckDefinition defaults = check.build();
                 // With the default, one refused connection is enough.
@@ -224,7 +224,8 @@ final class ServiceFlags {
                 .toList();
     }
 
-    private List<CheckAction> withHttpOptions(List<CheckAction> actions) throws ConfigException {
+    /** The status codes that keep a standby healthy must not give it a tag. */
+    private List<CheckAction> withHttpOptions(List<CheckAction> actions, List<String> tags) throws ConfigException {
         Settings.Setting given = settings.get(Flag.CHECK_HEADER);
         Settings.Setting status = settings.get(Flag.CHECK_STATUS);
         if (given == null && status == null) {
@@ -235,12 +236,16 @@ final class ServiceFlags {
         }
         Map<String, List<String>> headers = given == null ? Map.of() : headers(given);
         StatusCodes passing = Settings.parse(status, StatusCodes.SUCCESS, StatusCodes::parse);
-        return actions.stream()
-                .map(action -> action instanceof CheckAction.Http http
-                        ? new CheckAction.Http(
-                                http.url(), http.method(), headers, http.body(), passing, false, http.tls())
-                        : action)
-                .toList();
+        List<CheckAction> changed = new ArrayList<>();
+        for (CheckAction action : actions) {
+            StatusCodes codes = tags.get(changed.size()).isEmpty() ? passing : StatusCodes.SUCCESS;
+            changed.add(
+                    action instanceof CheckAction.Http http
+                            ? new CheckAction.Http(
+                                    http.url(), http.method(), headers, http.body(), codes, false, http.tls())
+                            : action);
+        }
+        return changed;
     }
 
     private static Map<String, List<String>> headers(Settings.Setting given) throws ConfigException {

@@ -87,6 +87,16 @@ class ServiceConfigTest {
     }
 
     @Test
+    void toleranceOfTheStatusDoesNotApplyToTags() throws ConfigException {
+        ServiceDefinition service = only(
+                "--service a --service-port 1 --check http://h/ --check-status 200,429 --check-fall 5 --check-tag active=http://h/",
+                Map.of());
+        assertEquals(
+                CheckDefinition.http("http://h/").tag("active").build(),
+                service.checks().get(1));
+    }
+
+    @Test
     void zoneOfAgentAndZoneOfServiceAreEachOthersDefault() throws Exception {
         String service = "--service a --service-port 1 ";
         assertEquals("", load(service, Map.of()).discovery().zone());
