@@ -22,8 +22,10 @@ frontend http
 
 backend web
   balance roundrobin
-<#-- HAProxy takes weights up to 256, so the largest one becomes 256. -->
-<#assign instances = resolved("web"), largest = (instances?map(i -> i.weight)?max)!1>
-<#list instances as i>
-  server ${i.id} ${i.hostport} weight ${(256 * i.weight / largest)?ceiling}
+<#-- HAProxy takes weights up to 256, so the largest one becomes 256. Each server passes its rounding error on to the next,
+     so that the parts of a split keep their shares. -->
+<#assign instances = resolved("web"), largest = (instances?map(i -> i.weight)?max)!1, error = 0>
+<#list instances?sort_by("weight") as i>
+  <#assign exact = 256 * i.weight / largest + error, error = exact - exact?round>
+  server ${i.id} ${i.hostport} weight ${[1, exact?round]?max}
 </#list>

@@ -485,6 +485,7 @@ class CommandsTest {
         "register",
         "deregister",
         "set",
+        "split",
         "checks",
         "agents",
         "consumers",

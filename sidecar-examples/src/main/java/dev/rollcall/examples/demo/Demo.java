@@ -129,6 +129,7 @@ public final class Demo {
                     .await()
                     .actualPort());
             story.drainFromAnotherAgent();
+            story.canary();
             story.history();
         } catch (StepRunner.DemoFailedException | DecodeException failure) {
             if (stopping) {

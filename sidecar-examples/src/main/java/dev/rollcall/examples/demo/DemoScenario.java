@@ -236,11 +236,19 @@ final class DemoScenario {
         endPhases(false);
     }
 
-    /** (h) Prints the history of a service, which has the events of the previous steps. */
+    /** (h) Gives one of three instances a tenth of the traffic; no request fails. */
+    void canary() {
+        screen.print("(h) Making orders-3 a canary with 10 % of the traffic.");
+        newPhases();
+        operator.splitTraffic(api);
+        endPhases(false);
+    }
+
+    /** (i) Prints the history of a service, which has the events of the previous steps. */
     void history() {
         Sidecar agent = cast.voters().get(0);
         screen.print(
-                "(h) Reading the history of orders. ~ marks changes of which only the latest possible time is known.");
+                "(i) Reading the history of orders. ~ marks changes of which only the latest possible time is known.");
         steps.await(
                 "it has the drain of orders-4, and the crash and the return of orders-3",
                 HISTORY_LIMIT,

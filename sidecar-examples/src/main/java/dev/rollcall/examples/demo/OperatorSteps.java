@@ -2,13 +2,17 @@ package dev.rollcall.examples.demo;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 
 /** The steps of the demo that an operator takes with commands, at an agent that does not own the instance. */
 final class OperatorSteps {
     private static final Duration COMMAND_LIMIT = Duration.ofSeconds(5);
     private static final Duration LIST_UPDATE_LIMIT = Duration.ofSeconds(1);
     private static final Duration FIRST_CHECK_LIMIT = Duration.ofSeconds(3);
+    private static final Duration SAMPLE_LIMIT = Duration.ofSeconds(10);
 
     private final DemoCluster cast;
     private final ClusterView view;
@@ -56,6 +60,29 @@ final class OperatorSteps {
                 "all have it again",
                 LIST_UPDATE_LIMIT,
                 () -> view.endpointsAreEverywhere("orders", "orders-1", "orders-2", "orders-3"));
+    }
+
+    /** Gives orders-3 a share of 10 %, counts its responses, and ends the split. */
+    void splitTraffic(DemoHttpClient api) {
+        Sidecar agent = cast.sidecarOf("payments-1");
+        run(agent, "set", "orders/orders-3", "--tag", "canary");
+        steps.await(
+                "canary.orders is orders-3",
+                LIST_UPDATE_LIMIT,
+                () -> view.endpointsAre(agent, "canary.orders", "orders-3"));
+        run(agent, "split", "orders", "canary=10");
+        steps.await(
+                "orders-3 gets 8 to 12 % of 200 requests through a gateway",
+                SAMPLE_LIMIT, () -> {
+                    List<String> instances = Stream.generate(
+                                    () -> api.getObject(cast.gatewayWithoutRetries(), "/orders/"))
+                            .limit(200)
+                            .takeWhile(Objects::nonNull)
+                            .map(response -> response.getString("instance"))
+                            .toList();
+                    return instances.size() == 200 && Math.abs(Collections.frequency(instances, "orders-3") - 20) <= 4;
+                });
+        run(agent, "split", "orders", "--reset");
     }
 
     /** Runs a command at an agent, and prints its output. */

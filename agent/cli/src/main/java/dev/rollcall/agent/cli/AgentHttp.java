@@ -6,6 +6,8 @@ import dev.rollcall.agent.cli.http.HttpCall;
 import dev.rollcall.agent.cli.http.HttpResult;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.net.text.Labels;
+import dev.rollcall.net.text.TargetText;
 import dev.rollcall.registry.model.JsonReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -82,6 +84,36 @@ final class AgentHttp implements AgentApi {
                     + (list.has("agents") ? "agents" : "instances"));
         }
         return list;
+    }
+
+    /** Looks up the instances of a target, in any status. The response has {@code target} unless that is a whole service. */
+    JsonReader instances(String target, FilterOption filter, Consumer<String> warnings) {
+        try {
+            return lookup(filter.addTo(TargetText.path(target) + "?all=true"), "instances", warnings);
+        } catch (CommandException e) {
+            if (!TargetText.maySelect(target) || !TargetText.needsLabel(e.line())) {
+                throw e;
+            }
+            JsonReader named = instances(Labels.of(target), filter, warnings);
+            if (named.children("instances").isEmpty()) {
+                warnings.accept(TargetText.OLD_AGENT);
+            }
+            return named;
+        }
+    }
+
+    /** Returns the {@link #instances} of a subset or a named port; null if the text names a whole service, or none. */
+    @Nullable
+    JsonReader subset(String text) {
+        try {
+            JsonReader found = TargetText.maySelect(text) ? instances(text, new FilterOption(), warning -> {}) : null;
+            return found != null && found.has("target") ? found : null;
+        } catch (CommandException e) {
+            if (e.httpStatus() == 400) {
+                throw e;
+            }
+            return null; // A change of a registered name must not depend on a lookup.
+        }
     }
 
     JsonReader send(String method, String path, String body, @Nullable String field, Duration timeout) {

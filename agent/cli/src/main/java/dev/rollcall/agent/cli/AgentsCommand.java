@@ -78,6 +78,11 @@ final class AgentsCommand extends RemoteCommand {
         @Override
         public Integer call() {
             InstanceName name = InstanceName.ofService(this, service);
+            JsonReader subset = agentHttp().subset(service);
+            if (subset != null) {
+                name = new InstanceName(RegisteredNames.service(subset), "");
+                report("agents record only the service that a client uses, so this is for all of " + name);
+            }
             list(this, name.servicePath() + "/consumers", "no client has used '" + name + "' in the last hour");
             return 0;
         }

@@ -6,6 +6,7 @@ import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -21,7 +22,10 @@ final class ChecksCommand extends RemoteCommand {
     /** Each instance costs writes to the store. */
     private static final int MAX_INSTANCES = 20;
 
-    @Parameters(index = "0", paramLabel = "SERVICE", description = "name of the service, or SERVICE/ID")
+    @Parameters(
+            index = "0",
+            paramLabel = "SERVICE",
+            description = "a service, a subset such as primary.db, or SERVICE/ID")
     private String service = "";
 
     @Parameters(
@@ -37,9 +41,11 @@ final class ChecksCommand extends RemoteCommand {
         AgentHttp http = agentHttp();
         JsonArray results = new JsonArray();
         int exit = 0;
-        for (JsonReader instance : instances(http, name)) {
-            JsonObject result = JsonObject.of("service", name.label(), "id", instance.text("id"));
-            String path = new InstanceName(name.service(), instance.text("id")).path() + "/checks";
+        JsonReader subset = http.subset(name.service());
+        String label = subset == null ? name.label() : subset.text("service");
+        for (JsonReader instance : instances(http, name, subset)) {
+            JsonObject result = JsonObject.of("service", label, "id", instance.text("id"));
+            String path = new InstanceName(label, instance.text("id")).path() + "/checks";
             try {
                 JsonReader response = http.send("GET", path, "", "checks", AgentHttp.OWNER_TIMEOUT);
                 result.mergeIn(response.source());
@@ -61,10 +67,15 @@ final class ChecksCommand extends RemoteCommand {
         return exit;
     }
 
-    private static List<JsonReader> instances(AgentHttp http, InstanceName name) {
-        List<JsonReader> all = name.hasId()
-                ? List.of(new JsonReader(JsonObject.of("id", name.id())))
-                : http.list(name.servicePath() + "?all=true", "instances");
+    private static List<JsonReader> instances(AgentHttp http, InstanceName name, @Nullable JsonReader subset) {
+        if (subset == null && name.hasId()) {
+            return List.of(new JsonReader(JsonObject.of("id", name.id())));
+        }
+        JsonReader listing = subset == null ? http.get(name.servicePath() + "?all=true", "instances") : subset;
+        List<JsonReader> all = listing.children("instances").stream()
+                .filter(one -> !name.hasId()
+                        || Stream.of("id", "registeredId").map(one::text).anyMatch(name.id()::equalsIgnoreCase))
+                .toList();
         if (all.isEmpty()) {
             throw new CommandException("no instance of '" + name + "' is registered");
         }

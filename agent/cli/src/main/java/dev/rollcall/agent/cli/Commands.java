@@ -50,6 +50,7 @@ public final class Commands implements CommandRunner {
             DeregisterCommand.class,
             DrainCommand.class,
             SetCommand.class,
+            SplitCommand.class,
             RunCommand.class,
             TemplateCommand.class,
             XdsCommand.class,

@@ -29,6 +29,7 @@ final class DeregisterCommand extends RemoteCommand {
     public Integer call() {
         InstanceName name = InstanceName.parse(this, service, id);
         AgentHttp http = agentHttp();
+        name.requireWhole(http);
         String instance = name.hasId() ? name.id() : onlyId(http, name.service());
         String path = "/v1/external/" + name.label() + "/" + HttpCall.escape(instance);
         JsonReader removed = http.send("DELETE", path, "", "id", AgentHttp.OWNER_TIMEOUT);

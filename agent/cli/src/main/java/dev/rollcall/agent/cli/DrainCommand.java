@@ -78,7 +78,8 @@ final class DrainCommand extends RemoteCommand {
             throw usage("--until-restart takes no ID, --undo, --reason, --for or --until");
         }
         if (name != null && name.hasId()) {
-            JsonReader instance = override(agentHttp(), name, request, wait);
+            AgentHttp http = agentHttp();
+            JsonReader instance = override(http, name.requireWhole(http), request, wait);
             printResult(instance.source(), InstanceTable.of(List.of(instance), false));
             if (undo) {
                 warnIfStillDraining(instance);
@@ -116,8 +117,7 @@ final class DrainCommand extends RemoteCommand {
                 .map(InstanceName::of)
                 .toList();
         if (own.isEmpty()) {
-            throw new CommandException(
-                    "this agent has no instance" + (service == null ? "" : " of '" + service + "'") + elsewhere());
+            throw notHere("this agent has no instance" + (service == null ? "" : " of '" + service + "'"));
         }
         List<JsonReader> drained = new ArrayList<>();
         for (InstanceName name : own) {
@@ -142,10 +142,11 @@ final class DrainCommand extends RemoteCommand {
         return service == null || Labels.of(service).equals(instance.text("service"));
     }
 
-    private String elsewhere() {
+    private CommandException notHere(String problem) {
         String name = service == null ? "SERVICE" : service;
-        return "; for an instance at another agent: rollcall drain " + name + " --id ID (rollcall instances " + name
-                + " lists the IDs)";
+        new InstanceName(name, "").requireWhole(agentHttp());
+        return new CommandException(problem + "; for an instance at another agent: rollcall drain " + name
+                + " --id ID (rollcall instances " + name + " lists the IDs)");
     }
 
     private void drainOwn(boolean endsWithAgent) {
@@ -171,7 +172,7 @@ final class DrainCommand extends RemoteCommand {
                 drainOwn(false);
                 return;
             }
-            throw e.httpStatus() == 404 && service != null ? new CommandException(e.line() + elsewhere()) : e;
+            throw e.httpStatus() == 404 && service != null ? notHere(e.line()) : e;
         }
         List<JsonReader> instances = result.children("services");
         Table table = new Table("SERVICE", "ID", "STATUS", "STATE", "REGISTERED ID");

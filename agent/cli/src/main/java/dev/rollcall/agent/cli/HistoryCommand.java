@@ -7,6 +7,7 @@ import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonArray;
 import java.time.Instant;
 import java.util.List;
+import java.util.function.Predicate;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -26,7 +27,10 @@ final class HistoryCommand extends RemoteCommand {
     /** Maximum number of events in one response. */
     private static final int PAGE = 1_000;
 
-    @Parameters(arity = "0..1", paramLabel = "SERVICE", description = "only this service (default: all services)")
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "SERVICE",
+            description = "only this service or subset (default: all services)")
     private String service = "";
 
     @Option(names = "--instance", paramLabel = "ID", description = "only this instance")
@@ -50,7 +54,17 @@ final class HistoryCommand extends RemoteCommand {
         if (limit < 1) {
             throw usage("--limit must be at least 1");
         }
-        JsonReader history = read();
+        AgentHttp http = agentHttp();
+        JsonReader history = read(http, Labels.of(service), event -> true);
+        // A registered name has a history even if it has no instances.
+        JsonReader subset = history.children("events").isEmpty() ? http.subset(service) : null;
+        if (subset != null) {
+            List<String> ids = subset.children("instances").stream()
+                    .map(one -> one.text("id"))
+                    .toList();
+            report("events have no tags, so these are of the current instances of '" + service + "'");
+            history = read(http, subset.text("service"), event -> ids.contains(event.text("instance")));
+        }
         if (history.flag("stale")) {
             report("the latest events may be missing: the agent has lost contact with the quorum");
         }
@@ -66,10 +80,9 @@ final class HistoryCommand extends RemoteCommand {
     }
 
     /** Reads as many pages as the limit needs, and returns them as one response. */
-    private JsonReader read() {
-        AgentHttp http = agentHttp();
+    private JsonReader read(AgentHttp http, String label, Predicate<JsonReader> wanted) {
         JsonArray events = new JsonArray();
-        String path = (service.isEmpty() ? "/v1/history?" : "/v1/services/" + Labels.of(service) + "/history?")
+        String path = (service.isEmpty() ? "/v1/history?" : "/v1/services/" + label + "/history?")
                 + parameter("instance", instance)
                 + parameter("since", absolute(since))
                 + parameter("until", absolute(until));
@@ -77,7 +90,7 @@ final class HistoryCommand extends RemoteCommand {
         while (true) {
             String page = "limit=" + Math.min(PAGE, limit - events.size());
             JsonReader response = http.get(path + parameter("before", before) + page, "events");
-            response.children("events").forEach(event -> events.add(event.source()));
+            response.children("events").stream().filter(wanted).forEach(event -> events.add(event.source()));
             Object next = response.source().getValue("next");
             if (next == null || events.size() >= limit) {
                 return new JsonReader(response.source().put("events", events));

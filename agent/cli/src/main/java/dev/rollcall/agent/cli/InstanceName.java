@@ -42,6 +42,17 @@ record InstanceName(String service, String id) {
         return new InstanceName(RegisteredNames.service(instance), instance.text("id"));
     }
 
+    /** Refuses a target such as {@code primary.db}, whose instances can be others by the time that a change is undone. */
+    InstanceName requireWhole(AgentHttp http) {
+        JsonReader subset = http.subset(service);
+        if (subset != null) {
+            throw new CommandException("'" + service + "' is a part of the service " + RegisteredNames.service(subset)
+                    + ": this command needs the name of the service itself; rollcall instances '" + service
+                    + "' lists the IDs");
+        }
+        return this;
+    }
+
     boolean hasId() {
         return !id.isEmpty();
     }

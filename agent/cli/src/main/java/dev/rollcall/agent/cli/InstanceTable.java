@@ -9,15 +9,29 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /** Formats instances as a table, followed by their overrides and the checks that do not pass. */
 final class InstanceTable {
+    private static final Pattern LONG_META = Pattern.compile("(?s)^(.{60}).{3,}");
+
     private InstanceTable() {}
 
     /** Returns the lines, without a final line break. */
     static String of(List<JsonReader> instances, boolean withService) {
-        Table table =
-                new Table("SERVICE", "ID", "ADDRESS", "STATUS", "ZONE", "WEIGHT", "TAGS", "EXTERNAL", "REGISTERED ID");
+        Table table = new Table(
+                "SERVICE",
+                "ID",
+                "ADDRESS",
+                "STATUS",
+                "ZONE",
+                "WEIGHT",
+                "TAGS",
+                "EXTERNAL",
+                "REGISTERED ID",
+                "SHARE",
+                "PORTS",
+                "META");
         StringBuilder notes = new StringBuilder();
         for (JsonReader instance : instances) {
             String address = instance.text("address");
@@ -31,21 +45,29 @@ final class InstanceTable {
                     instance.number("effectiveWeight", instance.number("weight")),
                     String.join(",", instance.texts("tags")),
                     instance.flag("external") ? "yes" : "",
-                    instance.text("registeredId"));
+                    instance.text("registeredId"),
+                    Table.percent(instance.source().getNumber("share")),
+                    Table.pairs(instance.object("ports")),
+                    LONG_META.matcher(Table.pairs(instance.object("meta"))).replaceFirst("$1.."));
             notes(instance).forEach(note -> notes.append("\n" + PlainText.escape(instance.text("id") + ": " + note)));
         }
-        return table.omitEmpty("SERVICE", "EXTERNAL", "REGISTERED ID").text() + notes;
+        return table.omitEmpty("SERVICE", "EXTERNAL", "REGISTERED ID", "SHARE", "PORTS", "META")
+                        .text()
+                + notes;
     }
 
     private static List<String> notes(JsonReader instance) {
         List<String> notes = new ArrayList<>(describe(instance.child("override")));
+        if (instance.has("noTraffic")) {
+            notes.add(0, "no traffic: " + instance.text("noTraffic"));
+        }
         List<JsonReader> checks = instance.children("checks");
         if (checks.stream().anyMatch(check -> check.has("target"))) {
             for (JsonReader check : checks) {
                 String output = check.text("output").strip();
                 if (!check.text("problem").isEmpty()) {
                     notes.add(checkState(check));
-                } else if (!check.text("status").equals("passing")) {
+                } else if (!check.text("status").equals("passing") && !check.has("tag")) {
                     notes.add(checkState(check) + (output.isEmpty() ? "" : ": " + output));
                 }
             }
@@ -70,8 +92,12 @@ final class InstanceTable {
         String name = check.text("name");
         String target = check.text("target");
         String problem = check.text("problem");
+        String status = check.text("status");
+        String state = check.has("tag")
+                ? (status.equals("passing") ? " sets" : " does not set") + " the tag " + check.text("tag")
+                : " is " + status;
         return "check " + (name.isEmpty() || name.equals(target) ? target : name + " (" + target + ")")
-                + (problem.isEmpty() ? " is " + check.text("status") : " cannot be run by the agent: " + problem);
+                + (problem.isEmpty() ? state : " cannot be run by the agent: " + problem);
     }
 
     /** Returns one line for the parts that were set together. Each part has its own user, reason and end. */

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.net.text.Labels;
+import dev.rollcall.agent.cli.http.RegisteredNames;
 import dev.rollcall.registry.model.JsonReader;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +28,10 @@ import picocli.CommandLine.Parameters;
             "         rollcall instances --filter 'zone == \"eu-1\" and meta.version != \"7\"'"
         })
 final class InstancesCommand extends RemoteCommand {
-    @Parameters(arity = "0..1", paramLabel = "SERVICE", description = "name of the service (default: all services)")
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "SERVICE",
+            description = "a service, or a target such as primary.db or web:grpc (default: all services)")
     private String service = "";
 
     @Mixin
@@ -59,8 +62,10 @@ final class InstancesCommand extends RemoteCommand {
     /** Returns the response of the agent, with the results of its own checks. */
     private JsonReader read(Consumer<String> warnings) {
         AgentHttp http = agentHttp();
-        String path = service.isEmpty() ? "/v1/instances" : "/v1/services/" + Labels.of(service) + "?all=true";
-        JsonReader listing = http.lookup(filter.addTo(path), "instances", warnings);
+        JsonReader listing = service.isEmpty()
+                ? http.lookup(filter.addTo("/v1/instances"), "instances", warnings)
+                : http.instances(service, filter, warnings);
+        SplitCommand.warnIfIgnored(RegisteredNames.service(listing), listing, warnings);
         addChecks(listing.children("instances"), http);
         return listing;
     }
@@ -107,14 +112,18 @@ final class InstancesCommand extends RemoteCommand {
         for (JsonReader local : own) {
             for (JsonReader instance : instances) {
                 if (sameRecord(instance, local) && local.has("checks")) {
-                    addNames(instance.children("checks"), local.children("checks"));
+                    addNames(
+                            instance.children("checks"),
+                            local.children("checks").stream()
+                                    .filter(check -> !check.has("tag"))
+                                    .toList());
                     instance.source().put("checks", local.source().getValue("checks"));
                 }
             }
         }
     }
 
-    /** The record has the names of the checks, in the same order. */
+    /** The record has the names of the checks that decide the status, in the same order. */
     private static void addNames(List<JsonReader> ofRecord, List<JsonReader> ofAgent) {
         for (int i = 0; i < ofAgent.size() && ofRecord.size() == ofAgent.size(); i++) {
             ofAgent.get(i).source().put("name", ofRecord.get(i).text("name"));

@@ -28,18 +28,21 @@ final class ServicesCommand extends RemoteCommand {
             return 0;
         }
         List<JsonReader> services = list.children("services");
-        Table table = new Table("SERVICE", "ENDPOINTS", "INSTANCES", "SUSPECTS");
+        Table table = new Table("SERVICE", "ENDPOINTS", "INSTANCES", "SUSPECTS", "SPLIT");
         for (JsonReader service : services) {
             table.row(
                     RegisteredNames.ofSummary(service),
                     service.source().getValue("endpoints"),
                     service.source().getValue("instances"),
-                    service.source().getValue("suspects"));
+                    service.source().getValue("suspects"),
+                    Table.pairs(service.object("split")));
         }
-        table.print(out());
+        table.omitEmpty("SPLIT").print(out());
         services.stream().filter(service -> service.has("suspects")).forEach(this::explain);
         out().flush();
         services.forEach(this::warnIfCritical);
+        services.forEach(
+                service -> SplitCommand.warnIfIgnored(RegisteredNames.ofSummary(service), service, this::report));
         return 0;
     }
 
@@ -81,8 +84,10 @@ final class ServicesCommand extends RemoteCommand {
             if (parent != null && parent.filter.isGiven()) {
                 throw usage("confirm takes no --filter: it removes all suspects of the service");
             }
-            String path = InstanceName.ofService(this, service).servicePath() + "/confirm";
-            JsonReader result = agentHttp().send("POST", path, "", "removed", TIMEOUT);
+            InstanceName name = InstanceName.ofService(this, service);
+            AgentHttp http = agentHttp();
+            String path = name.requireWhole(http).servicePath() + "/confirm";
+            JsonReader result = http.send("POST", path, "", "removed", TIMEOUT);
             printResult(
                     result.source(),
                     PlainText.escape(service + ": " + result.number("removed") + " suspect instances removed"));

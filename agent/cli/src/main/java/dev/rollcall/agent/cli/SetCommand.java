@@ -53,10 +53,11 @@ final class SetCommand extends RemoteCommand {
             throw usage("name an instance: rollcall instances " + instance + " lists the IDs");
         }
         JsonObject request = request();
-        String path = instance.path() + "/override";
+        AgentHttp http = agentHttp();
+        String path = instance.requireWhole(http).path() + "/override";
         JsonReader changed = reset
-                ? agentHttp().send("DELETE", path + reasonAsQuery(request), "", "id", AgentHttp.OWNER_TIMEOUT)
-                : agentHttp().send("POST", path, request.encode(), "id", AgentHttp.OWNER_TIMEOUT);
+                ? http.send("DELETE", path + reasonAsQuery(request), "", "id", AgentHttp.OWNER_TIMEOUT)
+                : http.send("POST", path, request.encode(), "id", AgentHttp.OWNER_TIMEOUT);
         printResult(changed.source(), InstanceTable.of(List.of(changed), false));
         return 0;
     }

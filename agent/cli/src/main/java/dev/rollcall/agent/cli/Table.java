@@ -1,11 +1,13 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.net.text.PlainText;
+import io.vertx.core.json.JsonObject;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Formats aligned columns with a heading. */
@@ -34,6 +36,19 @@ public final class Table {
             row[i] = text.isEmpty() ? "-" : text;
         }
         rows.add(row);
+    }
+
+    /** Returns a cell such as {@code grpc=9090,http=8080}. */
+    static String pairs(JsonObject values) {
+        return values.stream()
+                .map(pair -> pair.getKey() + "=" + pair.getValue())
+                .sorted()
+                .collect(Collectors.joining(","));
+    }
+
+    /** Returns a cell such as {@code 12.5%}; an empty one for null. */
+    static String percent(@Nullable Number value) {
+        return value == null ? "" : value.toString().replaceFirst("\\.0$", "") + "%";
     }
 
     /** Leaves out those of these columns that no row added so far has filled. */

@@ -145,14 +145,29 @@ class SelfRegistrationIT {
                 }
                 assertEquals(inConsul("old"), inConsul("new"));
                 if (jar.equals(release)) {
-                    client.register(RegistrationOptions.of("brief", 80).withDrainDelay(Duration.ZERO))
-                            .close();
-                    await("instances brief", "no instance");
+                    ServiceRegistration brief = client.register(
+                            RegistrationOptions.of("brief.v1", 80).withDrainDelay(Duration.ZERO));
+                    assertFindsNamesButNoSubsets(client);
+                    brief.close();
+                    await("instances brief.v1", "no instance");
                 }
             }
             end(run, "new");
             end(released, "old");
         }
+    }
+
+    private void assertFindsNamesButNoSubsets(RollcallClient client) throws Exception {
+        assertEquals("brief.v1", firstEndpoint(client, "brief.v1").name());
+        CompletableFuture<List<ServiceEndpoint>> subset = new CompletableFuture<>();
+        client.subscribe("new?tag=t", subset::complete);
+        assertEquals(List.of(), subset.get(1, TimeUnit.MINUTES));
+        await("instances brief.v1", "passing");
+        await("instances t.new", "older than 0.3.0");
+        await("split new t=10", "older than 0.3.0");
+        Path template =
+                Files.writeString(directory.resolve("t.ftl"), "${service('brief.v1')?size} ${service('t.new')?size}");
+        await("template --once " + template, "1 0");
     }
 
     /** Returns what Consul's API shows of a service and its checks, without what differs between two services. */

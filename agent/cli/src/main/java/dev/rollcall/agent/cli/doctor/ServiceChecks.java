@@ -29,6 +29,11 @@ final class ServiceChecks {
         List<Finding> findings = new ArrayList<>();
         for (JsonReader service : report.services()) {
             String name = RegisteredNames.ofSummary(service);
+            if (service.has("rulesProblem")) {
+                findings.add(new Finding(
+                        "the rules of " + name + " are ignored: " + service.text("rulesProblem"),
+                        "set its split again, or run 'rollcall split " + name + " --reset'"));
+            }
             if (service.has("suspects")) {
                 findings.add(new Finding(
                         name + " lost most of its instances at once: "

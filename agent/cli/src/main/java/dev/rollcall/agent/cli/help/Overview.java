@@ -13,7 +13,7 @@ public final class Overview {
     private static final List<Group> GROUPS = List.of(
             new Group("Run", "agent reload handover run template"),
             new Group("Find services", "services instances checks history consumers xds"),
-            new Group("Change services", "register deregister drain set"),
+            new Group("Change services", "register deregister drain set split"),
             new Group("Check the cluster", "doctor status members agents support-bundle"),
             new Group("Change the cluster", "member move-leader snapshot"),
             new Group("Secure it", "certs auth token"),

@@ -3,6 +3,7 @@ package dev.rollcall.agent.cli.migrate;
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.LeaseGrantRequest;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Copies the keys of one revision, the leases, the roles and the users into an empty etcd, and compares both stores. */
 public final class EtcdExport {
-    /** Agents change these keys without a client, and write them again in another store. */
+    /** Agents change these keys without a client, and write them again in another store. The rules of services are an exception. */
     private static final List<ByteString> OF_AGENTS = Stream.of(
                     "rollcall-voters/",
                     "rollcall/agents/",
@@ -200,7 +201,8 @@ public final class EtcdExport {
             ByteString key = either(before, after);
             boolean same = after != null && after.getModRevision() <= revision;
             if (!same
-                    && OF_AGENTS.stream().noneMatch(key::startsWith)
+                    && (OF_AGENTS.stream().noneMatch(key::startsWith)
+                            || ServiceRules.serviceOf(key.toStringUtf8()) != null)
                     && !(before != null && after == null && hasEnded(before, alive))
                     && changed++ == 0) {
                 firstChanged = key.toStringUtf8();

@@ -192,13 +192,15 @@ class EtcdExportIT {
         startEtcd();
         put("changed", "1", 0);
         put("deleted", "1", 0);
+        put("rollcall/instances/web/.rules", "1", 0);
         List<List<Object>> before = keys(source);
         String output = exportAround(1, () -> {
             put("changed", "2", 0);
             put("new", "2", 0);
+            put("rollcall/instances/web/.rules", "2", 0);
             call(source, "kv/deleterange", "{'key':<deleted>}");
         });
-        assertContains("was written during the copy, so etcd lacks the changes of 'changed' and 2 more", output);
+        assertContains("was written during the copy, so etcd lacks the changes of 'changed' and 3 more", output);
         assertEquals(before, keys(target));
     }
 

@@ -156,6 +156,8 @@ class EveryCommandIT {
         callers.awaitStatus(200, Who.LOCAL, ports.get(0), "GET /v1/services/web");
         lists("n1", "consumers", "web");
         prints("weight 5", "set", "web/web-1 --weight=5 --until=18:00");
+        prints("10%", "split", "web canary=10 --force");
+        prints("no split", "split", "web --reset");
         prints("draining", "drain", "web/web-1 --for=1h");
         prints("passing", "drain", "web/web-1 --undo");
         prints("web", "services confirm", "web");

@@ -179,6 +179,28 @@ class GatewayFilesIT {
         assertEquals(86, Collections.frequency(statuses, 202), 5);
     }
 
+    /** With many small weights, rounding each of them up for HAProxy would give the canaries 13.5 %. */
+    @ParameterizedTest
+    @ValueSource(strings = {"sidecar-examples/haproxy/haproxy.cfg.ftl", "sidecar-examples/nginx/nginx.conf"})
+    void templatesFollowASplit(String file) throws Exception {
+        register("web", "stable", "127.0.0.3", 1);
+        for (int i = 0; i < 20; i++) {
+            register("web", "canary" + i, "127.0.0.2", 1, "canary");
+        }
+        atAgent("PUT /v1/services/web/split {\"split\":{\"canary\":10}}");
+        resources.push(() -> atAgent("DELETE /v1/services/web/split"));
+        Await.until(
+                "the split applies", () -> atAgent("GET /v1/services/web/split").contains("canary"));
+        start(file);
+        awaitStatus(203, "/");
+        List<Integer> statuses = new ArrayList<>();
+        for (int i = 0; i < 1_400; i++) { // about five cycles of HAProxy, and seven of nginx
+            statuses.add(status(request("GET / HTTP/1.1", HOST)));
+        }
+        assertEquals(Set.of(202, 203), Set.copyOf(statuses));
+        assertEquals(140, Collections.frequency(statuses, 202), 25);
+    }
+
     private void assertStrangersAreRefused(String base) throws IOException {
         awaitStatus(200, base + "/version");
         assertEquals(401, status(registration(base, "Accept: */*")));

@@ -1,0 +1,142 @@
+package dev.rollcall.agent.cli;
+
+import dev.rollcall.agent.cli.http.RegisteredNames;
+import dev.rollcall.net.text.PlainText;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.JsonReader;
+import dev.rollcall.registry.model.Split;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "split",
+        description = {
+            "Gives the instances with a tag a share of the traffic, whatever their number.",
+            "The other instances get the rest. New shares replace the whole split; without any, it is shown."
+        },
+        footer = {"", "Example: rollcall split web canary=10", "         rollcall split web --reset"})
+final class SplitCommand extends RemoteCommand {
+    private static final Pattern SHARE = Pattern.compile("(.+)=(\\d{1,9})%?");
+
+    @Parameters(
+            index = "0",
+            arity = "0..1",
+            paramLabel = "SERVICE",
+            description = "name of the service (default: lists all splits)")
+    private @Nullable String service;
+
+    @Parameters(index = "1..*", paramLabel = "TAG=PERCENT", description = "share of a tag, 0 to 100")
+    private List<String> shares = new ArrayList<>();
+
+    @Option(names = "--reset", description = "ends the split")
+    private boolean reset;
+
+    @Option(names = "--force", description = "accepts a tag that no instance has yet")
+    private boolean force;
+
+    @Override
+    public Integer call() {
+        if (reset && !shares.isEmpty()) {
+            throw usage("--reset takes no shares");
+        }
+        if (service == null ? reset : SHARE.matcher(service).matches()) {
+            throw usage("name the service first, as in rollcall split web canary=10");
+        }
+        if (force && shares.isEmpty()) {
+            throw usage("--force needs shares, such as canary=10");
+        }
+        if (service == null) {
+            list();
+        } else {
+            print(service, send(InstanceName.ofService(this, service)));
+        }
+        return 0;
+    }
+
+    private Split split() {
+        Map<String, Integer> percents = new HashMap<>();
+        for (String text : shares) {
+            Matcher share = SHARE.matcher(text);
+            if (!share.matches()) {
+                throw usage("'" + text + "' is not TAG=PERCENT with a whole number from 0 to 100, such as canary=10");
+            }
+            if (percents.put(share.group(1), Integer.valueOf(share.group(2))) != null) {
+                throw usage("the tag '" + share.group(1) + "' is named twice: give it one share");
+            }
+        }
+        try {
+            return new Split(percents);
+        } catch (InvalidServiceException e) {
+            throw usage(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private JsonReader send(InstanceName name) {
+        String method = reset ? "DELETE" : "GET";
+        String body = "";
+        if (!shares.isEmpty()) {
+            method = "PUT";
+            body = JsonObject.of("split", split().encode(), "force", force).encode();
+        }
+        AgentHttp http = agentHttp();
+        String path = name.requireWhole(http).servicePath() + "/split";
+        try {
+            return http.send(method, path, body, "parts", AgentHttp.OWNER_TIMEOUT);
+        } catch (CommandException e) {
+            throw switch (e.httpStatus()) {
+                case 404, 405 -> new CommandException("the agent is older than 0.3.0 and has no splits: upgrade it");
+                case 409 -> new CommandException(e.line() + " (--force)");
+                default -> e;
+            };
+        }
+    }
+
+    private void print(String name, JsonReader result) {
+        Table table = new Table("TAG", "SPLIT", "ENDPOINTS", "SHARE");
+        for (JsonReader part : result.children("parts")) {
+            table.row(
+                    part.text("tag").equals(Split.REST) ? "(others)" : part.text("tag"),
+                    Table.percent(part.number("percent")),
+                    part.number("endpoints"),
+                    Table.percent(part.source().getNumber("share")));
+        }
+        boolean none = result.object("split").isEmpty();
+        printResult(result.source(), none ? PlainText.escape(name) + " has no split" : table.text());
+        out().flush();
+        result.texts("warnings").forEach(this::report);
+        warnIfIgnored(name, result, this::report);
+    }
+
+    private void list() {
+        Table table = new Table("SERVICE", "SPLIT");
+        JsonArray found = new JsonArray();
+        JsonReader all = agentHttp().lookup("/v1/services", "services", this::report);
+        for (JsonReader summary : all.children("services")) {
+            warnIfIgnored(RegisteredNames.ofSummary(summary), summary, this::report);
+            if (summary.has("split")) {
+                table.row(RegisteredNames.ofSummary(summary), Table.pairs(summary.object("split")));
+                found.add(summary.source());
+            }
+        }
+        printResult(all.source().put("services", found), table.text());
+    }
+
+    /** Warns if a response about a service says that its stored rules cannot be read. */
+    static void warnIfIgnored(String name, JsonReader service, Consumer<String> warnings) {
+        if (service.has("rulesProblem")) {
+            warnings.accept("the rules of " + name + " are ignored: " + service.text("rulesProblem")
+                    + "; rollcall split " + name + " --reset removes them");
+        }
+    }
+}
