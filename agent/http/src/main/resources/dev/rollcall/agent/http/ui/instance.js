@@ -2,13 +2,19 @@
 import { login } from './api.js';
 import { h, moment } from './dom.js';
 import { overrideNote, problem } from './override.js';
+import { percent } from './split.js';
 import { pill } from './status.js';
 
+/** Further metadata is shown with the details. */
+const SHOWN_META = 4;
+
 /**
- * @typedef {{ name?: string, type: string, status: string, target?: string, output?: string, problem?: string }} Check
+ * @typedef {{ name?: string, type: string, status: string, target?: string, output?: string, problem?: string,
+ *     tag?: string }} Check
  * @typedef {import('./override.js').Changeable & { address: string, port: number, status: string, zone: string, ttl: number,
  *     meta: Record<string, string>, agent: { id: string }, checks?: Check[], reason?: string, external?: boolean,
- *     effectiveWeight?: number, users?: { registration?: string, drain?: string } }} Instance
+ *     effectiveWeight?: number, share: number, noTraffic?: string, ports?: Record<string, number>,
+ *     users?: { registration?: string, drain?: string } }} Instance
  *
  * @typedef {object} Card
  * @property {Instance} instance
@@ -31,10 +37,22 @@ function fact(name, ...value) {
   return h('div', {}, h('dt', {}, name), h('dd', {}, ...value));
 }
 
+/**
+ * @param {string} name
+ * @param {Record<string, unknown>} values
+ * @param {number} limit
+ */
+function pairs(name, values, limit = Infinity) {
+  const all = Object.entries(values);
+  return all.length > 0 && fact(name, h('span', { class: 'tags' },
+    all.slice(0, limit).map(([key, value]) => h('span', {}, h('b', {}, key), ` ${value}`)),
+    all.length > limit && h('small', {}, `${all.length - limit} more`)));
+}
+
 /** @param {Check} check */
 function checkItem(check) {
   return h('li', {},
-    pill(check.status),
+    check.tag ? h('span', { class: 'mark' }, `tag ${check.tag}: ${check.status === 'passing' ? 'yes' : 'no'}`) : pill(check.status),
     h('span', { class: 'check' }, check.name, ' ',
       h('small', {}, check.type, check.target && check.target !== check.name && ` · ${check.target}`)),
     check.output && h('pre', {}, check.output),
@@ -49,9 +67,7 @@ function details({ instance, outputs, busy }, actions) {
   // The owner knows the outputs of the checks, and the record their names.
   const named = instance.checks ?? [];
   const checks = outputs?.checks.map((check, i) => ({ ...check, name: named[i]?.name || check.target })) ?? named;
-  const meta = Object.entries(instance.meta);
   return h('div', { class: 'details' },
-    meta.length > 0 && h('p', { class: 'tags' }, meta.map(([key, value]) => h('span', {}, h('b', {}, key), ` ${value}`))),
     h('ul', { class: 'checks' }, checks.map(checkItem)),
     h('p', { class: 'outputs' },
       h('button', { disabled: busy, onclick: () => actions.fetchOutputs(instance) }, 'Fetch check output'),
@@ -68,7 +84,7 @@ export function instanceCard(card, actions) {
   const draining = instance.status === 'draining' || override?.drain;
   const host = instance.address.includes(':') && instance.port ? `[${instance.address}]` : instance.address;
   // The reason of a passing instance is that of an operator, which no output of a check repeats.
-  const explained = draining ? override?.drain : instance.status !== 'passing' && open && outputs?.checks.some(check => check.output);
+  const explained = draining ? override?.drain : instance.status !== 'passing' && open && outputs?.checks.some(check => check.output && !check.tag);
   return h('article', { class: `instance ${instance.status}`, 'aria-busy': String(busy) },
     h('header', {},
       pill(instance.status),
@@ -83,6 +99,7 @@ export function instanceCard(card, actions) {
     reason && !explained && h(draining ? 'p' : 'pre', { class: draining ? 'summary' : 'reason' }, reason),
     override && overrideNote(override, () => actions.end(instance)),
     h('dl', {},
+      fact('Traffic', h('strong', {}, percent(instance.share)), instance.noTraffic && h('small', {}, ` because ${instance.noTraffic}`)),
       fact('Zone', instance.zone || '–'),
       fact('Weight', String(instance.effectiveWeight ?? instance.weight),
         instance.effectiveWeight && h('small', {}, ` instead of ${instance.weight}`)),
@@ -92,7 +109,9 @@ export function instanceCard(card, actions) {
       users?.registration && fact('Last defined by', users.registration),
       draining && !override?.drain && users?.drain && fact('Drained by', users.drain),
       !instance.external && fact('Agent', instance.agent.id || '–', local && h('small', {}, ' this agent')),
-      instance.tags.length > 0 && fact('Tags', h('span', { class: 'tags' }, instance.tags.map(tag => h('span', {}, tag))))),
+      instance.tags.length > 0 && fact('Tags', h('span', { class: 'tags' }, instance.tags.map(tag => h('span', {}, tag)))),
+      pairs('Ports', instance.ports ?? {}),
+      pairs('Metadata', instance.meta, open ? Infinity : SHOWN_META)),
     open && details(card, actions),
     error && problem(error));
 }

@@ -49,11 +49,13 @@ export function overrideNote({ weight, tags, parts }, end) {
  * Asks for a reason and an end, and drains an instance.
  *
  * @param {Changeable} instance
+ * @param {string} warning empty if there is none
  * @returns {Promise<void>} completes when the dialog is closed
  */
-export function drainDialog(instance) {
+export function drainDialog(instance, warning) {
   const text = h('p', {}, 'It gets no new requests. It keeps running, and stays drained when its agent restarts.');
-  return askToSet(instance, 'Drain', [text], () => ({ drain: true }));
+  const alerts = warning ? [h('p', { class: 'alert', role: 'alert' }, h('strong', {}, warning))] : [];
+  return askToSet(instance, 'Drain', [...alerts, text], () => ({ drain: true }));
 }
 
 /**
@@ -120,7 +122,7 @@ function askToSet(instance, action, content, fields) {
 }
 
 /**
- * Shows a dialog that stays open until the owner has applied the change, so that an error loses no input.
+ * Asks for a reason, and waits until the owner has applied the change.
  *
  * @param {Changeable} instance
  * @param {string} action
@@ -131,6 +133,21 @@ function askToSet(instance, action, content, fields) {
  */
 function ask(instance, action, above, below, send) {
   const reason = h('input', { name: 'reason', autocomplete: 'off' });
+  return formDialog(action, instance.registeredId ?? instance.id, [...above, h('label', {}, 'Reason', reason), ...below],
+    () => send(`${instancePath(instance)}/override`, reason.value.trim()), 'Waiting for the agent of the instance');
+}
+
+/**
+ * Shows a dialog that stays open until its request has succeeded, so that an error loses no input.
+ *
+ * @param {string} action
+ * @param {string} subject
+ * @param {HTMLElement[]} content
+ * @param {() => Promise<unknown>} send
+ * @param {string} waiting is shown during the request
+ * @returns {Promise<void>} completes when the dialog is closed
+ */
+export function formDialog(action, subject, content, send, waiting = 'Waiting for the store') {
   const outcome = h('div');
   const button = h('button', { class: 'primary' }, action);
 
@@ -138,9 +155,9 @@ function ask(instance, action, above, below, send) {
   async function submit(event) {
     event.preventDefault();
     button.disabled = true;
-    outcome.replaceChildren(h('p', { class: 'summary', role: 'status' }, 'Waiting for the agent of the instance'));
+    outcome.replaceChildren(h('p', { class: 'summary', role: 'status' }, waiting));
     try {
-      await send(`${instancePath(instance)}/override`, reason.value.trim());
+      await send();
       dialog.close();
     } catch (error) {
       if (error instanceof RequestError) {
@@ -153,11 +170,9 @@ function ask(instance, action, above, below, send) {
   }
 
   const dialog = h('dialog', {},
-    h('h2', {}, `${action}: ${instance.registeredId ?? instance.id}`),
+    h('h2', {}, `${action}: ${subject}`),
     h('form', { onsubmit: submit },
-      above,
-      h('label', {}, 'Reason', reason),
-      below,
+      content,
       outcome,
       h('div', { class: 'actions' }, h('button', { type: 'button', onclick: () => dialog.close() }, 'Cancel'), button)));
   document.body.append(dialog);

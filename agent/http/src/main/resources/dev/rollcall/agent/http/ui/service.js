@@ -6,6 +6,7 @@ import { timeline } from './history.js';
 import { instanceCard } from './instance.js';
 import { changeDialog, drainDialog, endDialog, instancePath, problem, undoDialog } from './override.js';
 import { instanceSearch } from './services.js';
+import { drainWarning, endSplitDialog, splitDialog, splitPanel } from './split.js';
 import { STATUSES } from './status.js';
 
 /** Further instances are shown on request. */
@@ -26,6 +27,7 @@ export function serviceView(shared, name) {
   const summary = h('p', { class: 'summary' });
   const warning = h('div');
   const refusal = h('div');
+  const split = h('div');
   const body = h('div', { class: 'instances' });
   const rest = h('div', { class: 'rest' });
   const path = `v1/services/${encodeURIComponent(name)}`;
@@ -33,6 +35,7 @@ export function serviceView(shared, name) {
   /** By instance: whether it is open, its fetched outputs and the state of its last request. */
   const states = new Map();
   let instances;
+  let rules;
   /** Lease IDs by instance. */
   let leases = new Map();
   let needsLogin = false;
@@ -60,7 +63,7 @@ export function serviceView(shared, name) {
     }
     loading = true;
     try {
-      const [service, agent] = await Promise.all([get(`${path}?all=true`), get('v1/agent')]);
+      const [service, agent, stored] = await Promise.all([get(`${path}?all=true`), get('v1/agent'), get(`${path}/split`)]);
       if (service.service !== name && !closed) {
         // The address has the registered name, but keys and events have the label.
         location.replace(`#/services/${service.service}`);
@@ -69,6 +72,7 @@ export function serviceView(shared, name) {
       heading.textContent = plain(service.name ?? name);
       shared.agent = agent;
       instances = service.instances;
+      rules = stored;
       failure = undefined;
       leases = await readLeases();
     } catch (error) {
@@ -116,6 +120,7 @@ export function serviceView(shared, name) {
     const suspects = number('suspect');
     warning.replaceChildren(...(suspects ? [protection(suspects)] : []),
       ...(failure ? [h('div', { class: 'alert' }, h('p', {}, h('strong', {}, 'The instances may be outdated: '), failure.message))] : []));
+    update(split, [rules], () => 'split', shown => splitPanel(shown, actions));
     update(body, found.slice(0, limit).map(describe), card => card.instance.id, card => instanceCard(card, actions));
     rest.replaceChildren(...(found.length
       ? showMore(found.length, limit, () => { limit += PAGE; draw(); })
@@ -150,7 +155,9 @@ export function serviceView(shared, name) {
 
   const actions = {
     toggle: instance => setState(instance, { open: !describe(instance).open }),
-    drain: instance => drainDialog(instance).then(load),
+    drain: instance => drainDialog(instance, drainWarning(instance, instances)).then(load),
+    split: () => splitDialog(shared.nameOf(name), rules, instances).then(load),
+    endSplit: () => endSplitDialog(shared.nameOf(name), rules).then(load),
     change: instance => changeDialog(instance).then(load),
     undo: instance => undoDialog(instance).then(load),
     end: instance => endDialog(instance).then(load),
@@ -197,7 +204,7 @@ export function serviceView(shared, name) {
       warning,
       refusal,
       h('div', { class: 'columns' },
-        h('div', {}, body, rest),
+        h('div', {}, split, body, rest),
         h('aside', {}, h('h2', {}, 'History'), events.element))),
     changed(names) {
       if (names.has(name)) {

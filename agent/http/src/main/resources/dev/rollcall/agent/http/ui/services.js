@@ -1,10 +1,12 @@
 // The list of services.
 import { get } from './api.js';
 import { chips, compareNames, count, h, hasWords, notice, search, showMore, update } from './dom.js';
+import { percent } from './split.js';
 import { STATUSES } from './status.js';
 
 /** Further rows are shown on request, so that ten thousand services do not slow down the page. */
 const PAGE = 100;
+const SHOWN_TAGS = 5;
 const INPUT_MS = 250;
 /** While services change, the search is repeated at this interval. */
 const SEARCH_AGAIN_MS = 3_000;
@@ -30,12 +32,21 @@ function isNamed(service) {
   return hasWords(`${service.name} ${shownName(service)}`, list.query);
 }
 
+/** The tags of a split come first, with their shares. */
+function tagList({ tags = [], split = {} }) {
+  const all = [...Object.entries(split).map(([tag, share]) => h('span', { class: 'part' }, `${tag} ${percent(share)}`)),
+    ...tags.filter(tag => !Object.hasOwn(split, tag)).map(tag => h('span', { title: tag }, tag))];
+  return all.length > 0 && h('span', { class: 'tags' }, all.slice(0, SHOWN_TAGS), all.length > SHOWN_TAGS && h('small', {}, 'and more'));
+}
+
 function serviceRow({ service, matching }) {
   return h('tr', {},
     h('th', { scope: 'row' },
       h('a', { href: `#/services/${service.name}`, 'data-row': true }, shownName(service)),
       service.endpoints === 0 && h('small', { class: 'problem' }, 'no endpoints'),
+      service.rulesProblem && h('small', { class: 'problem' }, 'rules ignored'),
       matching && h('small', {}, `${count(matching, 'instance')} found`)),
+    h('td', { class: 'tagged' }, tagList(service)),
     h('td', { class: 'health', 'data-label': 'passing' },
       h('span', { class: 'bar', 'aria-hidden': 'true' },
         ['passing', ...COLUMNS].filter(status => service.statuses[status]).map(status => segment(status, service.statuses[status]))),
@@ -69,6 +80,7 @@ export function servicesView(shared) {
   const table = h('table', { class: 'services' },
     h('thead', {}, h('tr', {},
       h('th', { scope: 'col' }, 'service'),
+      h('th', { scope: 'col' }, 'tags'),
       h('th', { scope: 'col' }, 'passing'),
       COLUMNS.map(status => h('th', { scope: 'col', class: 'number' }, status)))),
     body);

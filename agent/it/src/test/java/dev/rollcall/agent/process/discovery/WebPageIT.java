@@ -2,6 +2,7 @@ package dev.rollcall.agent.process.discovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import dev.rollcall.agent.member.autopilot.AgentOffer;
@@ -25,6 +26,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -215,6 +217,52 @@ class WebPageIT {
             browser.open(address + "/ui/#/agents");
             awaitText(browser, "2 alive, 0 vanished");
         }
+    }
+
+    @Test
+    void splitsTrafficAndWarnsOfTheLastEndpoint(@TempDir Path directory) throws Exception {
+        try (DnsAgent agent = new DnsAgent(directory, Map.of());
+                Browser browser = new Browser()) {
+            String address = "http://127.0.0.1:" + agent.clientPort();
+            agent.put(DnsAgent.instance("web", "w1", "127.0.0.1", 80)
+                    .put("ports", JsonObject.of("http", 80, "grpc", 90)));
+            agent.put("web", "w2", "127.0.0.2", 80, MARKUP);
+            browser.open(address);
+            awaitText(browser, MARKUP);
+            browser.click("//a[.='web']");
+            for (String text : List.of("50 %", "grpc 90", "version 1")) {
+                awaitText(browser, text);
+            }
+            assertFalse(drainDialog(browser).contains("last endpoint"));
+
+            browser.click("//button[.='Split traffic']");
+            browser.type("//input[@name='tag']", MARKUP + "x");
+            browser.type("//input[@name='percent']", "0");
+            browser.click("//dialog//button[.='Split traffic']");
+            awaitText(browser, "no instance has the tag");
+            browser.type("//input[@name='tag']", "\b");
+            submit(browser, "Split traffic");
+            awaitText(browser, "because the split gives 0 % to the tag " + MARKUP);
+            awaitText(browser, MARKUP + "=0");
+            assertTrue(drainDialog(browser).contains("last endpoint with a share"));
+            browser.click("//button[.='End split']");
+            submit(browser, "End split");
+            awaitText(browser, "50 %");
+
+            put(address, "rollcall/instances/web/.rules", "broken");
+            awaitText(browser, "The stored rules are ignored");
+            agent.delete("web", "w2");
+            awaitText(browser, "1 of 1 passing");
+            assertTrue(drainDialog(browser).contains("last endpoint of the service"));
+        }
+    }
+
+    /** Returns the text of the page with the dialog of the first instance, and cancels that. */
+    private static String drainDialog(Browser browser) throws Exception {
+        browser.click("//button[.='Drain']");
+        String text = browser.text();
+        submit(browser, "Cancel");
+        return text;
     }
 
     /** Clicks the button of a dialog, and waits until that has closed. */
