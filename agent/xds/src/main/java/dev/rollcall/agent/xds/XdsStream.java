@@ -315,7 +315,14 @@ final class XdsStream implements CallListener {
 
     private void permit(List<Watch> asked, @Nullable Map<String, Listed> listed, Predicate<String> allowed) {
         lacksSubsets = false;
-        asked.forEach(watch -> permit(watch, target -> allowed.test(target.service())));
+        for (Watch watch : asked) {
+            // The list has decided what its names mean. Each other candidate would cost a sidecar a request to the
+            // store.
+            Listed cluster = listed == null ? null : listed.get(watch.name);
+            Predicate<String> followed =
+                    cluster != null && allowed.test(cluster.service()) ? cluster.service()::equals : allowed;
+            permit(watch, target -> followed.test(target.service()));
+        }
         if (listed != null && wildcards.contains(ResourceType.CLUSTER)) {
             Map<String, Listed> some = listed;
             if (!listed.values().stream().map(Listed::service).allMatch(allowed)) {

@@ -493,4 +493,18 @@ class XdsStreamTest {
             others.forEach(Subscription::close);
         }
     }
+
+    @Test
+    void registeredNameReplacesASubsetOfTheWildcard() throws Exception {
+        put(tagged("db", 1, "primary"));
+        start(PATIENT);
+        Client client = new Client();
+        assertEquals("CLUSTER db primary.db", client.ask(CLUSTER).next());
+        assertEquals(
+                "ASSIGNMENT primary.db[1]", client.ask(ASSIGNMENT, "primary.db").next());
+        put(instance(Labels.of("primary.db"), 2)
+                .details(InstanceDetails.NONE.withAttributes(ServiceAttributes.NONE.withNames("primary.db", ""))));
+        assertEquals("CLUSTER db " + Labels.of("primary.db") + " primary.db", client.next());
+        assertEquals("ASSIGNMENT primary.db[2]", client.next());
+    }
 }
