@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.net.httpserver.HttpServer;
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.examples.grpc.XdsExample;
@@ -14,6 +15,8 @@ import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
@@ -38,7 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Envoy, gRPC-Java and gRPC's C-core, configured by {@code rollcall xds bootstrap} alone, under steady calls. */
-@LongTest(seconds = 90, always = true)
+@LongTest(seconds = 130, always = true)
 class XdsClientsIT {
     private final Deque<AutoCloseable> resources = new ArrayDeque<>();
     private final Map<String, Server> servers = new HashMap<>();
@@ -126,6 +129,8 @@ class XdsClientsIT {
                         "127.0.0.1",
                         "Port",
                         server.getPort(),
+                        "Tags",
+                        List.of("all"),
                         "RollcallWeight",
                         weight,
                         "Locality",
@@ -183,6 +188,96 @@ class XdsClientsIT {
         }
         started.forEach((client, position) -> assertEquals(List.of(), client.errors(position), client.toString()));
         assertEquals(0, agent.metric("rollcall_xds_rejections_total"));
+    }
+
+    /** Registers an instance of "web" with a port for HTTP and one for gRPC. */
+    private void registerWithPorts(String id, String tag) throws IOException {
+        Server grpc = Hello.serve(id);
+        servers.put(id, grpc);
+        HttpServer http = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        http.createContext("/", exchange -> {
+            exchange.getRequestBody().close();
+            exchange.getResponseHeaders().add("Instance", id);
+            exchange.sendResponseHeaders(200, -1);
+            exchange.close();
+        });
+        http.start();
+        resources.addLast(() -> http.stop(0));
+        JsonObject ports = JsonObject.of("http", http.getAddress().getPort(), "grpc", grpc.getPort());
+        request("PUT /v1/services/web/instances/" + id + " "
+                + JsonObject.of("address", "127.0.0.1", "ports", ports, "tags", List.of(tag)));
+    }
+
+    @Test
+    void canaryKeepsItsShareWhileTheOthersGoFromTwoToTen() throws Exception {
+        startVoter();
+        registerWithPorts("canary", "canary");
+        registerWithPorts("s1", "stable");
+        registerWithPorts("s2", "stable");
+        request("PUT /v1/services/web/split " + JsonObject.of("split", Map.of("canary", 10)));
+        int port = TestCluster.ports(1).get(0);
+        own(Program.start(List.of(
+                        AgentProcess.javaProgram(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        "../target/rollcall-sidecar-examples.jar",
+                        "dev.rollcall.examples.Gateway",
+                        "--agents",
+                        "127.0.0.1:" + voter,
+                        "--port",
+                        "" + port,
+                        "--retries",
+                        "off")))
+                .await("listening");
+        List<XdsTraffic> clients = new ArrayList<>(clients("web:grpc", "--endpoints=127.0.0.1:" + voter));
+        clients.add(own(XdsTraffic.ofGateway("http://127.0.0.1:" + port + "/web/")));
+        clients.forEach(client -> client.awaitInstances("canary", "s1", "s2"));
+        Map<XdsTraffic, Integer> started = new HashMap<>();
+        clients.forEach(client -> started.put(client, client.calls()));
+
+        for (int step = 1; step <= 10; step++) {
+            if (step > 2) {
+                registerWithPorts("s" + step, "stable");
+            }
+            int calls = 500 * step;
+            started.forEach((client, position) -> client.results(position, calls));
+        }
+        started.forEach((client, position) -> {
+            List<String> results = client.results(position, client.calls() - position);
+            double percent = 100.0 * Collections.frequency(results, "canary") / results.size();
+            System.out.printf("%s: the canary got %.2f %% of %d requests%n", client, percent, results.size());
+            // gRPC draws at random: this is 4.7 standard deviations.
+            assertEquals(10, percent, 2, client.toString());
+            Await.until(
+                    client + " calls the last instance",
+                    () -> client.results(client.calls(), 20).contains("s10"));
+        });
+
+        request("PUT /v1/services/web/split " + JsonObject.of("split", Map.of("canary", 100)));
+        clients.forEach(client -> client.awaitInstances("canary"));
+        registerWithPorts("green", "green");
+        request("PUT /v1/services/web/split " + JsonObject.of("split", Map.of("green", 100), "force", true));
+        clients.forEach(client -> client.awaitInstances("green"));
+        started.forEach((client, position) -> assertEquals(List.of(), client.errors(position), client.toString()));
+        assertEquals(0, new AgentMonitor(voter).metric("rollcall_xds_rejections_total"));
+    }
+
+    @Test
+    void clientsFollowATagToAnotherInstance() throws Exception {
+        startVoter();
+        registerWithPorts("a", "primary");
+        registerWithPorts("b", "standby");
+        String agent = "--endpoints=127.0.0.1:" + voter;
+        List<XdsTraffic> clients = new ArrayList<>(clients("primary.web:grpc", agent));
+        clients.add(envoy("primary.web:grpc", agent, "--service=primary.web:grpc"));
+        String query = "web%3Ftag=primary&port=grpc";
+        clients.add(python(query, agent));
+        clients.add(own(XdsTraffic.ofJava(Files.readString(bootstrap("grpc", agent)), query)));
+        clients.forEach(client -> client.awaitInstances("a"));
+        request("DELETE /v1/services/web/instances/a");
+        registerWithPorts("c", "primary");
+        clients.forEach(client -> client.awaitInstances("c"));
+        clients.forEach(client -> assertFalse(client.results(0, client.calls()).contains("b"), client.toString()));
     }
 
     private void stopWhenUnused(List<XdsTraffic> clients, String id, String... others) throws InterruptedException {
@@ -282,7 +377,7 @@ class XdsClientsIT {
             "--key=" + certs + "/" + name + ".key"
         };
 
-        List<XdsTraffic> readers = new ArrayList<>(secureClients("hello", as.apply("client-reader")));
+        List<XdsTraffic> readers = new ArrayList<>(secureClients("all.hello", as.apply("client-reader")));
         String token = "--token=" + callers.logIn(voter, "reader", "reader").token();
         readers.add(envoy(
                 "hello",
@@ -293,7 +388,8 @@ class XdsClientsIT {
         assertTrue(anonymous.results(0, 1).get(0).contains("send a token"));
         anonymous.close();
 
-        List<XdsTraffic> denied = secureClients("Top_Secret", as.apply("client-reader"));
+        List<XdsTraffic> denied = new ArrayList<>(secureClients("Top_Secret", as.apply("client-reader")));
+        denied.addAll(secureClients("all.Top_Secret", as.apply("client-reader")));
         denied.forEach(client -> assertFalse(client.results(0, 10).contains("s"), client.toString()));
         assertTrue(
                 agent.log().contains("needs read permission on rollcall/instances/" + Labels.of("Top_Secret") + "/"),

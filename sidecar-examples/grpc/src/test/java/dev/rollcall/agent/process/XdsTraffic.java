@@ -15,6 +15,10 @@ import io.grpc.xds.XdsNameResolverProvider;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -25,7 +29,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Steady calls of {@link Hello} through one real xDS client, and their results in order. */
+/** Steady calls of {@link Hello} through one real xDS client or gateway, and their results in order. */
 final class XdsTraffic implements AutoCloseable {
     /** A Python with the package grpcio. */
     private static final String PYTHON = System.getenv().getOrDefault("GRPC_PYTHON", "python3");
@@ -122,9 +126,20 @@ final class XdsTraffic implements AutoCloseable {
         });
         ManagedChannel channel = Grpc.newChannelBuilderForAddress(
                         "127.0.0.1", port, InsecureChannelCredentials.create())
-                .overrideAuthority(service + ":" + port)
+                .overrideAuthority(service.contains(":") ? service : service + ":" + port)
                 .build();
         return new XdsTraffic("Envoy", PAUSE_MS, () -> Hello.call(channel), channel::shutdownNow);
+    }
+
+    /** Calls a URL whose response names the instance in a header. */
+    static XdsTraffic ofGateway(String url) {
+        HttpClient client =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+        HttpRequest request = HttpRequest.newBuilder(URI.create(url)).build();
+        return new XdsTraffic("Vert.x gateway", PAUSE_MS, () -> {
+            HttpResponse<String> response = client.send(request, HttpResponse.BodyHandlers.ofString());
+            return response.headers().firstValue("Instance").orElse(ERROR + response.body());
+        });
     }
 
     /** Returns the number of calls so far, as a position for the other methods. */

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.process.agreement;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
 
@@ -11,6 +12,11 @@ import java.util.stream.Stream;
  * @param port unique among all instances
  */
 record Planned(String name, String id, String address, int port, String status, int weight, int warningWeight) {
+    static final String PORT_NAME = "admin";
+
+    /** The named port is this much above the default one. */
+    static final int PORT_OFFSET = 10_000;
+
     static List<String> names(Random random) {
         return Stream.of(
                         "plain-",
@@ -40,6 +46,14 @@ record Planned(String name, String id, String address, int port, String status, 
 
     static <T> T oneOf(Random random, List<T> choices) {
         return choices.get(random.nextInt(choices.size()));
+    }
+
+    String tag() {
+        return List.of("canary", "old", "stable").get(port % 3);
+    }
+
+    Map<String, Integer> ports() {
+        return port % 4 == 0 ? Map.of() : Map.of(PORT_NAME, port + PORT_OFFSET);
     }
 
     Planned drained() {

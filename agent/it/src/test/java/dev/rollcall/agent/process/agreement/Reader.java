@@ -20,32 +20,31 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The ways to find the endpoints of a service, each with what its protocol can express. A new one needs one row. */
 @SuppressWarnings("ImmutableEnumChecker") // the functions have no state
 enum Reader {
-    LOOKUP("http", all -> all, (host, name) -> endpoints(host.get("/v1/services/" + name))),
-    RECORDS("http", all -> all, (host, name) -> records(host.get("/v1/services/" + name + "?all=true"))),
-    FILTER("http", all -> all, (host, name) -> records(host.get("/v1/instances" + filter(name)))),
-    SEARCH("http", all -> all, (host, name) -> records(host.get("/v1/instances?search=" + name))),
-    STREAM("http", all -> all, Reader::stream),
-    HISTORY("http", Seen::withoutWeight, Reader::history),
+    LOOKUP("http", all -> all, (host, asked) -> endpoints(host.get("/v1/services/" + asked.target()))),
+    RECORDS("http", all -> all, (host, asked) -> records(host, "/v1/services/" + asked.name() + "?all=true", asked)),
+    FILTER("http", all -> all, (host, asked) -> records(host, "/v1/instances" + filter(asked.name()), asked)),
+    SEARCH("http", all -> all, (host, asked) -> records(host, "/v1/instances?search=" + asked.name(), asked)),
+    STREAM("http", all -> all, (host, asked) -> stream(host, asked.target())),
+    HISTORY("http", Seen::withoutWeight, (host, asked) -> history(host, asked.name())),
     PROMETHEUS("http", Seen::withoutWeight, Reader::prometheus),
-    RESOLVE("http", Seen::withoutNames, DnsLookups::overJson),
-    DNS("dns", Seen::withoutNames, DnsLookups::overUdp),
-    XDS("xds", all -> all.withoutNames().resolved(), XdsSubscriber::endpoints),
+    RESOLVE("http", Seen::withoutNames, (host, asked) -> DnsLookups.overJson(host, asked.dnsName())),
+    DNS("dns", Seen::withoutNames, (host, asked) -> DnsLookups.overUdp(host, asked.dnsName())),
+    XDS("xds", all -> all.withoutNames().resolved(), (host, asked) -> XdsSubscriber.endpoints(host, asked.target())),
     CONSUL("consul", Seen::inUnitsOf100, Reader::consul),
-    TEMPLATE("cli", all -> all, Reader::template),
+    TEMPLATE("cli", all -> all, (host, asked) -> template(host, asked.target())),
     COMMAND("cli", all -> all, Reader::command),
-    LIBRARY("resolver", all -> all, Reader::library),
+    LIBRARY("resolver", all -> all, (host, asked) -> library(host, asked.target())),
     /** Takes only the label. */
-    ENDPOINT_KEYS("api", Seen::withoutNames, Reader::endpointKeys);
+    ENDPOINT_KEYS("api", Seen::withoutNames, (host, asked) -> endpointKeys(host, asked.name()));
 
     interface Action {
-        List<Seen> find(Host host, String name) throws Exception;
+        List<Seen> find(Host host, Asked asked) throws Exception;
     }
 
     final String module;
@@ -56,6 +55,15 @@ enum Reader {
         this.module = module;
         this.expressible = expressible;
         this.action = action;
+    }
+
+    boolean takesTargets() {
+        return this != HISTORY && this != ENDPOINT_KEYS;
+    }
+
+    /** Prometheus scrapes each instance, whatever its share. */
+    boolean showsSplits() {
+        return takesTargets() && this != PROMETHEUS;
     }
 
     static Stream<JsonObject> objects(@Nullable JsonArray array) {
@@ -79,9 +87,12 @@ enum Reader {
         return objects(body.getJsonArray("endpoints")).map(Reader::instance).toList();
     }
 
-    private static List<Seen> records(JsonObject body) {
-        return objects(body.getJsonArray("instances"))
-                .filter(record -> Planned.getsTraffic(record.getString("status")))
+    private static List<Seen> records(Host host, String path, Asked asked) {
+        return objects(host.get(path + asked.parameters()).getJsonArray("instances"))
+                .filter(record -> asked.shares()
+                        ? !record.containsKey("noTraffic")
+                        : Planned.getsTraffic(record.getString("status")))
+                .map(record -> asked.shares() ? record.put("effectiveWeight", 100 * record.getDouble("share")) : record)
                 .map(Reader::instance)
                 .toList();
     }
@@ -126,9 +137,9 @@ enum Reader {
                 .toList();
     }
 
-    private static List<Seen> prometheus(Host host, String name) {
+    private static List<Seen> prometheus(Host host, Asked asked) {
         List<Seen> found = new ArrayList<>();
-        objects(new JsonArray(host.send("GET /v1/prometheus/targets" + filter(name))))
+        objects(new JsonArray(host.send("GET /v1/prometheus/targets" + filter(asked.name()) + asked.parameters())))
                 .forEach(target -> {
                     UnaryOperator<String> label =
                             key -> target.getJsonObject("labels").getString("__meta_rollcall_" + key);
@@ -141,20 +152,27 @@ enum Reader {
     }
 
     /** Selects as Consul's clients do: the worst check decides. Consul has the weight 0 for the smallest share. */
-    private static List<Seen> consul(Host host, String name) {
+    private static List<Seen> consul(Host host, Asked asked) {
+        String request = "GET /v1/health/service/" + asked.name() + "?tag=" + asked.tag();
         List<Seen> found = new ArrayList<>();
-        objects(new JsonArray(host.send("GET /v1/health/service/" + name))).forEach(entry -> {
+        objects(new JsonArray(host.send(request))).forEach(entry -> {
             List<String> checks = objects(entry.getJsonArray("Checks"))
                     .map(check -> check.getString("Status"))
                     .toList();
             JsonObject service = entry.getJsonObject("Service");
             int units = service.getJsonObject("Weights").getInteger(checks.contains("warning") ? "Warning" : "Passing");
-            if (!checks.contains("critical")) {
+            int port = asked.port().isEmpty()
+                    ? service.getInteger("Port")
+                    : objects(service.getJsonArray("Ports"))
+                            .filter(named -> named.getString("Name").equals(asked.port()))
+                            .mapToInt(named -> named.getInteger("Port"))
+                            .sum();
+            if (port != 0 && !checks.contains("critical")) {
                 found.add(new Seen(
                         service.getString("Service"),
                         service.getString("ID"),
                         service.getString("Address"),
-                        service.getInteger("Port"),
+                        port,
                         Math.max(1, units)));
             }
         });
@@ -174,19 +192,36 @@ enum Reader {
                 .toList();
     }
 
-    /** Reads the table, which begins with id, address, status, zone and weight, and ends with the registered id. */
-    private static List<Seen> command(Host host, String name) {
-        String shown = host.command("services", "--filter=service == \"" + name + "\"")
+    /** Reads the table by the positions of its headings. */
+    private static List<Seen> command(Host host, Asked asked) {
+        String shown = host.command("services", "--filter=service == \"" + asked.name() + "\"")
                 .lines()
                 .toList()
                 .get(1)
                 .split(" ", -1)[0];
-        return Pattern.compile("(?m)^(\\S+) +(\\S+:\\d+) +(?:passing|warning)[ -]+(\\d+)[ -]*(?:yes)?[ -]*(\\S*) *$")
-                .matcher(host.command("instances", name))
-                .results()
-                .map(row -> Seen.at(
-                        shown, row.group(row.group(4).isEmpty() ? 1 : 4), row.group(2), Integer.parseInt(row.group(3))))
-                .toList();
+        List<String> lines = host.command("instances", asked.target()).lines().toList();
+        List<Seen> found = new ArrayList<>();
+        for (String line : lines) {
+            UnaryOperator<String> cell = heading -> {
+                int at = lines.get(0).indexOf(heading);
+                return at < 0 || at >= line.length() ? "-" : line.substring(at).split("[ %]", 2)[0];
+            };
+            String label = line.split(" ", 2)[0];
+            boolean isRow = line.contains("  ") && !label.endsWith(":");
+            if (isRow
+                    && Planned.getsTraffic(cell.apply("STATUS"))
+                    && lines.stream().noneMatch(note -> note.startsWith(label + ": no traffic"))) {
+                String id = cell.apply("REGISTERED");
+                found.add(Seen.at(
+                        shown,
+                        id.equals("-") ? label : id,
+                        cell.apply("ADDRESS"),
+                        asked.shares()
+                                ? (int) (100 * Double.parseDouble(cell.apply("SHARE")))
+                                : Integer.parseInt(cell.apply("WEIGHT"))));
+            }
+        }
+        return found;
     }
 
     private static List<Seen> library(Host host, String name) {

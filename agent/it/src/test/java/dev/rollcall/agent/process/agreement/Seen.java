@@ -9,6 +9,10 @@ record Seen(String name, String id, String address, int port, int weight) {
         return new Seen(name, id, socket.host(), socket.port(), weight);
     }
 
+    Seen withPort(int other) {
+        return new Seen(name, id, address, other, weight);
+    }
+
     Seen withoutId() {
         return new Seen(name, "", address, port, weight);
     }

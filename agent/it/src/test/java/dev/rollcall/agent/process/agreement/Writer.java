@@ -66,7 +66,10 @@ enum Writer {
     }
 
     private static List<String> flags(Host host, Planned one) {
-        return List.of(
+        return withPorts(
+                one,
+                "--service-port=",
+                "--service-tag=" + one.tag(),
                 "--service=" + one.name(),
                 "--service-id=" + one.id(),
                 "--service-address=" + one.address(),
@@ -75,8 +78,16 @@ enum Writer {
                 "--check=" + host.check(one));
     }
 
+    private static List<String> withPorts(Planned one, String flag, String... words) {
+        List<String> all = new ArrayList<>(List.of(words));
+        one.ports().forEach((name, number) -> all.add(flag + name + "=" + number));
+        return all;
+    }
+
     private static JsonObject fields(Planned one) {
-        return JsonObject.of("id", one.id(), "address", one.address(), "port", one.port(), "weight", one.weight());
+        return JsonObject.of("id", one.id(), "address", one.address(), "port", one.port(), "weight", one.weight())
+                .put("tags", List.of(one.tag()))
+                .put("ports", one.ports());
     }
 
     private static JsonObject entry(Host host, Planned one) {
@@ -89,7 +100,10 @@ enum Writer {
     }
 
     private static JsonObject consulFields(Planned one) {
-        return JsonObject.of("ID", one.id(), "Address", one.address(), "Port", one.port())
+        JsonArray ports = JsonArray.of(JsonObject.of("Name", "main", "Port", one.port(), "Default", true));
+        one.ports().forEach((name, number) -> ports.add(JsonObject.of("Name", name, "Port", number)));
+        return JsonObject.of("ID", one.id(), "Address", one.address(), "Tags", List.of(one.tag()))
+                .mergeIn(one.ports().isEmpty() ? JsonObject.of("Port", one.port()) : JsonObject.of("Ports", ports))
                 .put("Weights", JsonObject.of("Passing", one.weight() / 100, "Warning", one.warningWeight() / 100));
     }
 
@@ -118,14 +132,18 @@ enum Writer {
     }
 
     private static void register(Host host, Planned one) {
-        host.command(
+        List<String> words = withPorts(
+                one,
+                "--port=",
                 "register",
                 one.name(),
+                "--tag=" + one.tag(),
                 "--id=" + one.id(),
                 "--address=" + one.address(),
                 "--port=" + one.port(),
                 "--weight=" + one.weight(),
                 "--check=" + host.check(one));
+        host.command(words.toArray(String[]::new));
     }
 
     private static void run(Host host, Planned one) throws IOException {
@@ -141,7 +159,11 @@ enum Writer {
             case "warning" -> HealthReport.warning("slow");
             default -> HealthReport.critical("down");
         };
-        host.library.register(RegistrationOptions.of(one.name(), one.port())
+        RegistrationOptions options = RegistrationOptions.of(one.name(), one.port());
+        for (var port : one.ports().entrySet()) {
+            options = options.withPort(port.getKey(), port.getValue());
+        }
+        host.library.register(options.withTags(one.tag())
                 .withAddress(one.address())
                 .withWeight(one.weight())
                 .withHealth(() -> health)

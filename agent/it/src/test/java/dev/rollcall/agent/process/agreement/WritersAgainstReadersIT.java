@@ -14,23 +14,29 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Registers random instances through each {@link Writer}, and compares each {@link Reader} with the expectation, before and after
- * overrides. Both happen at a voter and at a client agent.
+ * overrides, for subsets and ports, and under a split. All that happens at a voter and at a client agent.
  */
 class WritersAgainstReadersIT {
     private static final int FIRST_PORT = 1_000;
+    private static final Map<String, Integer> PERCENTS = Map.of("canary", 10, "old", 0, "stable", 90);
 
     private final Random random = new Random(TestBuild.SEED);
     private final List<String> names = Planned.names(random);
@@ -94,6 +100,12 @@ class WritersAgainstReadersIT {
                     ? one
                     : new Case(one.writer(), one.host(), override(one.instance(), Planned.oneOf(random, hosts))));
             compare(hosts);
+
+            for (String name : names) {
+                compareSubsets(Planned.oneOf(random, hosts), name);
+                Planned.oneOf(random, hosts).command("split", name, "canary=10", "old=0", "--force");
+                compareShares(Planned.oneOf(random, hosts), name);
+            }
         }
     }
 
@@ -139,28 +151,94 @@ class WritersAgainstReadersIT {
                         .filter(one -> one.name().equals(name) && Planned.getsTraffic(one.status()))
                         .map(one -> reader.expressible.apply(one.expected()))
                         .toList());
-                hosts.forEach(host -> awaitAgreement(expected, reader, host, name));
+                hosts.forEach(host -> awaitAgreement(expected, reader, host, Asked.whole(name)));
                 int turn = names.indexOf(name);
                 String spelling = (turn + TestBuild.SEED) % 2 == 0 ? name.toUpperCase(Locale.ROOT) : Labels.of(name);
-                awaitAgreement(expected, reader, hosts.get(turn % hosts.size()), spelling);
+                awaitAgreement(expected, reader, hosts.get(turn % hosts.size()), Asked.whole(spelling));
             }
         }
     }
 
-    private void awaitAgreement(List<String> expected, Reader reader, Host host, String name) {
-        Awaitility.await(reader + " of " + name + " at the " + host.agent + ", seed " + TestBuild.SEED)
+    private Stream<Planned> instancesOf(String name) {
+        return cases.stream().map(Case::instance).filter(one -> one.name().equals(name));
+    }
+
+    /** Takes the tag and the port of an instance, because DNS has no name for others. */
+    private void compareSubsets(Host host, String name) {
+        Planned sample = Planned.oneOf(random, instancesOf(name).toList());
+        String port = sample.ports().isEmpty() ? "" : Planned.PORT_NAME;
+        for (Asked asked : List.of(
+                new Asked(name, sample.tag(), random.nextBoolean() ? port : "", false),
+                new Asked(name, "", port, false))) {
+            List<Seen> expected = instancesOf(name)
+                    .filter(one -> Planned.getsTraffic(one.status()))
+                    .filter(one -> asked.tag().isEmpty() || one.tag().equals(asked.tag()))
+                    .filter(one -> asked.port().isEmpty() || !one.ports().isEmpty())
+                    .map(one -> one.expected().withPort(one.ports().getOrDefault(asked.port(), one.port())))
+                    .toList();
+            Stream.of(Reader.values())
+                    .filter(Reader::takesTargets)
+                    .forEach(reader -> awaitAgreement(
+                            lines(expected.stream().map(reader.expressible).toList()), reader, host, asked));
+        }
+    }
+
+    private void compareShares(Host host, String name) {
+        Asked asked = new Asked(name, "", "", true);
+        Stream.of(Reader.values())
+                .filter(Reader::showsSplits)
+                .forEach(reader -> await(reader, host, asked, () -> {
+                    Map<Integer, Double> expected = expectedShares(reader, name);
+                    Map<Integer, Double> shown = shares(reader.action.find(host, asked), 100);
+                    assertEquals(expected.keySet(), shown.keySet());
+                    // Weights are whole numbers, and those of Consul's API are small.
+                    shown.forEach((port, share) ->
+                            assertEquals(expected.getOrDefault(port, 0.0), share, 1.5, expected + " " + shown));
+                }));
+    }
+
+    /** A single part keeps its own weights, as far as the reader can express them. */
+    private Map<Integer, Double> expectedShares(Reader reader, String name) {
+        Map<String, List<Seen>> parts = new HashMap<>();
+        instancesOf(name)
+                .filter(one -> Planned.getsTraffic(one.status()))
+                .forEach(one -> parts.computeIfAbsent(one.tag(), tag -> new ArrayList<>())
+                        .add(one.expected()));
+        if (parts.size() > 1) {
+            parts.remove("old");
+        }
+        Map<Integer, Double> expected = new TreeMap<>();
+        parts.forEach((tag, part) -> expected.putAll(
+                parts.size() == 1
+                        ? shares(part.stream().map(reader.expressible).toList(), 100)
+                        : shares(part, PERCENTS.getOrDefault(tag, 0))));
+        return expected;
+    }
+
+    /** Divides a percentage by weight, and returns the share of each port. */
+    private static Map<Integer, Double> shares(List<Seen> endpoints, double percent) {
+        int total = endpoints.stream().mapToInt(Seen::weight).sum();
+        return endpoints.stream().collect(Collectors.toMap(Seen::port, one -> percent * one.weight() / total));
+    }
+
+    private void awaitAgreement(List<String> expected, Reader reader, Host host, Asked asked) {
+        await(reader, host, asked, () -> assertEquals(expected, lines(reader.action.find(host, asked))));
+    }
+
+    private static void await(Reader reader, Host host, Asked asked, ThrowingRunnable assertion) {
+        Awaitility.await(reader + " of " + asked + " at the " + host.agent + ", seed " + TestBuild.SEED)
                 .pollInSameThread()
                 .pollDelay(Duration.ZERO)
                 .atMost(Duration.ofSeconds(60))
                 .ignoreExceptions()
-                .untilAsserted(() -> assertEquals(expected, lines(reader.action.find(host, name))));
+                .untilAsserted(assertion);
     }
 
     /** Describes endpoints with their writers, and without the ids that a writer has chosen itself. */
     private List<String> lines(List<Seen> endpoints) {
         return endpoints.stream()
                 .map(seen -> {
-                    Case origin = cases.get(seen.port() - FIRST_PORT);
+                    Case origin = cases.get(seen.port() % Planned.PORT_OFFSET - FIRST_PORT);
                     return "\n" + origin.writer() + " at the " + origin.host().agent + ": "
                             + (origin.instance().id().isEmpty() ? seen.withoutId() : seen);
                 })
