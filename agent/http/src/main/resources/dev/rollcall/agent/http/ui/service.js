@@ -145,7 +145,7 @@ export function serviceView(shared, name) {
   }
 
   function checkState(instance) {
-    return JSON.stringify([instance.status, instance.checks]);
+    return JSON.stringify([instance.status, instance.checks, instance.tags]);
   }
 
   function setState({ id }, state) {

@@ -114,6 +114,14 @@ class RoutingCommandsIT {
     }
 
     @Test
+    void aCheckWithATagIsNoFailure() {
+        String url = "http://127.0.0.1:" + agent.clientPort() + "/missing";
+        prints(0, "register pg --address=127.0.0.1 --port=1 --check-tag=primary=" + url, "is registered");
+        await("checks pg", "does not set the tag primary");
+        assertFalse(prints(0, "instances pg", "passing").contains("check"));
+    }
+
+    @Test
     void templatesTakeTargets(@TempDir Path directory) throws Exception {
         Path file = Files.writeString(directory.resolve("t.ftl"), """
                 ${service('primary.db')?size} ${resolved('web:grpc')[0].port} ${service('web?zone=x')?size}
