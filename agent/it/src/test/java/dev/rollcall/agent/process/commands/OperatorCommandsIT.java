@@ -72,7 +72,7 @@ class OperatorCommandsIT {
 
             assertPrints("register db --address 127.0.0.1 --port 5432 --id db-1", "db/db-1 is registered, .*");
             Await.until("db is listed", () -> output("services").contains("\ndb "));
-            assertPrints("instances db", "db-1 +127.0.0.1:5432 .* yes");
+            assertPrints("instances db", "db-1 +127.0.0.1:5432 .* yes +100%");
             new AgentMonitor(clientPort).get("/v1/services/db");
             Await.until("c1 uses db", () -> output("consumers db").contains("\nc1 "));
             assertPrints("deregister db", "db/db-1 is deregistered");
