@@ -6,7 +6,10 @@ import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.TableSnapshot;
 import io.vertx.core.Future;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The instances of all services, or those that match a filter.
@@ -37,6 +40,13 @@ public record Selection(List<ServiceView> services, Lookup.Version version, bool
         return ReadScope.of(request)
                 .filter(services, ServiceView::name)
                 .map(some -> some == services ? this : new Selection(some, version, incomplete, paged));
+    }
+
+    /** Returns a service by its label; null if it is not selected. */
+    public @Nullable ServiceView service(String name) {
+        int at = Collections.binarySearch(
+                services, ServiceView.of(name, 0, List.of()), Comparator.comparing(ServiceView::name));
+        return at < 0 ? null : services.get(at);
     }
 
     /** Returns some services of the same version. */

@@ -6,8 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import org.apiguardian.api.API;
-import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 
 /** Immutable content of the endpoint table at one revision. */
@@ -98,12 +96,6 @@ public final class TableSnapshot {
     ServiceView view(String name) {
         ServiceView view = views.get(name);
         return view == null ? ServiceView.of(name, evictedIndex, List.of()) : view;
-    }
-
-    /** Returns a service if it is in memory. This does not count as a lookup. */
-    @API(status = API.Status.INTERNAL)
-    public @Nullable ServiceView peek(String name) {
-        return views.get(name);
     }
 
     /** Returns a service as the result of a lookup. */

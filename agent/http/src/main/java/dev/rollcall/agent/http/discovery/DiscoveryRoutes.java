@@ -30,7 +30,6 @@ import dev.rollcall.registry.dns.DnsResolver;
 import dev.rollcall.registry.dns.DnsZone;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Target;
-import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.Targets;
@@ -50,6 +49,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -88,7 +88,6 @@ public final class DiscoveryRoutes {
     private final UnknownParameters unknown = new UnknownParameters();
     private final Lookup lookup;
     private final LossConfirmationHandler losses;
-    private final EndpointTable table;
     private final Catalog catalog;
     private final DnsResolver dns;
     private final AgentHandlers agent;
@@ -123,7 +122,6 @@ public final class DiscoveryRoutes {
             Gate gate) {
         this.gate = gate;
         this.lookup = registry.table();
-        this.table = registry.table();
         this.losses = new LossConfirmationHandler(registry.table());
         this.catalog = catalog;
         this.dns = dns;
@@ -206,7 +204,7 @@ public final class DiscoveryRoutes {
     private Handler<RoutingContext> ofAll(Handler<RoutingContext> handler) {
         return context -> {
             filter(context);
-            unknown.report(context, isStream(context) ? List.of() : LIST_PARAMETERS);
+            unknown.report(context, isStream(context) ? List.of("filter", TextSearch.PARAMETER) : LIST_PARAMETERS);
             conditionsOf(context);
             catalog.orVoter(ApiRequest.of(context), () -> handler.handle(context));
         };
@@ -216,7 +214,8 @@ public final class DiscoveryRoutes {
         if (!isStream(context)) {
             selectAll(
                     context,
-                    selection -> send(context, lookups, ResponseBodies.services(selection), selection.incomplete()),
+                    (selection, all) ->
+                            send(context, lookups, ResponseBodies.services(selection), selection.incomplete()),
                     all -> ResponseBodies.pagedServices(all, "", "]}", page -> filtered(context, page)));
         } else if (catalog.isLocal()) {
             admitStream(context);
@@ -242,13 +241,10 @@ public final class DiscoveryRoutes {
     private void instances(RoutingContext context) {
         selectAll(
                 context,
-                selection -> send(
-                        context,
-                        lists,
-                        ResponseBodies.instances(selection, table.snapshot()::peek),
-                        selection.incomplete()),
+                (selection, all) ->
+                        send(context, lists, ResponseBodies.instances(selection, all), selection.incomplete()),
                 all -> new PagedList<>(
-                        ResponseBodies.instances(all, paged -> null).format("", ""),
+                        ResponseBodies.instances(all, all).format("", ""),
                         page -> filtered(context, page).map(some -> ResponseBodies.allOf(all.with(some)))));
     }
 
@@ -257,7 +253,7 @@ public final class DiscoveryRoutes {
                 "[", instance -> PrometheusTargets.encode(instance).encode(), "]");
         selectAll(
                 context,
-                selection ->
+                (selection, all) ->
                         send(context, lists, format.parts(targets(selection).iterator()), selection.incomplete()),
                 all -> new PagedList<>(
                         format,
@@ -296,10 +292,14 @@ public final class DiscoveryRoutes {
         }
     }
 
-    /** @param paged returns the list of an agent that does not hold all services */
+    /**
+     * @param respond gets the selected services, and all of them
+     * @param paged returns the list of an agent that does not hold all services
+     */
     private void selectAll(
-            RoutingContext context, Handler<Selection> respond, Function<Selection, PagedList<?>> paged) {
-        catalog.all()
+            RoutingContext context, BiConsumer<Selection, Selection> respond, Function<Selection, PagedList<?>> paged) {
+        Future<Selection> unfiltered = catalog.all();
+        unfiltered
                 .compose(all -> all.paged() ? Future.succeededFuture(all) : filtered(context, all, catalog::query))
                 .compose(all -> all.readable(ApiRequest.of(context)))
                 .compose(all -> new TextSearch(context.queryParam(TextSearch.PARAMETER), catalog).in(all))
@@ -308,8 +308,7 @@ public final class DiscoveryRoutes {
                         jsonHead(context).putHeader("Age", "0");
                         paged.apply(selection).send(ApiRequest.of(context), catalog.scans());
                     } else {
-                        respond.handle(new Selection(
-                                subsets(context, selection.services()), selection.version(), selection.incomplete()));
+                        respond.accept(selection.with(subsets(context, selection.services())), unfiltered.result());
                     }
                 })
                 .onFailure(context::fail);

@@ -114,12 +114,12 @@ final class ResponseBodies {
     /**
      * Returns the complete records of the instances of all selected services.
      *
-     * @param unfiltered returns a service with all instances that share its traffic; null if they are not in memory
+     * @param unfiltered has all instances that share the traffic, unless they are not in memory
      */
-    static ListBody<Instance> instances(Selection selection, Function<String, @Nullable ServiceView> unfiltered) {
+    static ListBody<Instance> instances(Selection selection, Selection unfiltered) {
         Map<String, TrafficReport> current = new HashMap<>();
         return new ListBody<>(JsonObject.of("index", selection.index()), "instances", allOf(selection), instance -> {
-            ServiceView service = unfiltered.apply(instance.service());
+            ServiceView service = unfiltered.service(instance.service());
             if (service == null) {
                 return record(instance);
             }
