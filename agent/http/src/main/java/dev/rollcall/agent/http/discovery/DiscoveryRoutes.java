@@ -13,7 +13,6 @@ import dev.rollcall.agent.http.Bodies;
 import dev.rollcall.agent.http.CrossOriginFilter;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.LookupShortcut;
-import dev.rollcall.agent.http.Parameters;
 import dev.rollcall.agent.http.Problem;
 import dev.rollcall.agent.http.RequestFailures;
 import dev.rollcall.agent.http.body.BodyMemory;
@@ -358,7 +357,7 @@ public final class DiscoveryRoutes {
         return Labels.of(nameOf(context));
     }
 
-    private static String nameOf(RoutingContext context) {
+    static String nameOf(RoutingContext context) {
         String name = context.pathParam("name");
         if (name.length() > Labels.MAX_NAME_LENGTH) {
             throw new RejectedException(400, "a service name has at most " + Labels.MAX_NAME_LENGTH + " characters");
@@ -367,21 +366,13 @@ public final class DiscoveryRoutes {
     }
 
     private void service(RoutingContext context) {
-        List<Target> candidates = candidatesOf(context);
-        boolean all = Parameters.exactFlag(context, "all");
-        unknown.report(context, LOOKUP_PARAMETERS);
+        LookupRequest request = LookupRequest.of(context, LOOKUP_PARAMETERS, unknown);
         ReadScope.of(ApiRequest.of(context))
-                .readable(candidates)
-                .compose(
-                        readable -> isStream(context) ? follow(context, readable, all) : lookUp(context, readable, all))
+                .readable(request.candidates())
+                .compose(readable -> isStream(context)
+                        ? follow(context, readable, request.all())
+                        : lookUp(context, readable, request))
                 .onFailure(context::fail);
-    }
-
-    private static List<Target> candidatesOf(RoutingContext context) {
-        List<Target> named = Target.candidates(nameOf(context));
-        return context.request().query() == null
-                ? named
-                : named.stream().map(target -> target.with(context::queryParam)).toList();
     }
 
     private Future<Void> follow(RoutingContext context, List<Target> candidates, boolean all) {
@@ -410,12 +401,13 @@ public final class DiscoveryRoutes {
         return Future.succeededFuture();
     }
 
-    private Future<Void> lookUp(RoutingContext context, List<Target> candidates, boolean all) {
+    private Future<Void> lookUp(RoutingContext context, List<Target> candidates, LookupRequest request) {
+        boolean all = request.all();
         return Targets.find(candidates, all ? lookup::inspect : lookup::find).compose(resolved -> {
             boolean incomplete = DiscoveryErrors.requireListed(resolved.whole()).incomplete();
             String filter = filter(context);
             Future<Iterator<Buffer>> parts = filter.isBlank()
-                    ? Future.succeededFuture(shared(resolved, all))
+                    ? Future.succeededFuture(shared(resolved, request))
                     : catalog.query(resolved.view(), filter).map(view -> encode(resolved, view, all));
             return parts.onSuccess(list -> send(context, lookups, list, incomplete))
                     .mapEmpty();
@@ -423,12 +415,12 @@ public final class DiscoveryRoutes {
     }
 
     /** Each state of a target is selected and encoded once. Unknown names would only displace the others. */
-    private static Iterator<Buffer> shared(Targets.Resolved resolved, boolean all) {
-        Supplier<Iterator<Buffer>> parts = () -> encode(resolved, resolved.view(), all);
+    private static Iterator<Buffer> shared(Targets.Resolved resolved, LookupRequest request) {
+        Supplier<Iterator<Buffer>> parts = () -> encode(resolved, resolved.view(), request.all());
         ServiceView whole = resolved.whole().view();
         return whole.instances().isEmpty() || resolved.whole().incomplete()
                 ? parts.get()
-                : SharedLists.OF_PROCESS.get(resolved.target() + " " + all, whole, parts);
+                : SharedLists.OF_PROCESS.get(request.listKey(), whole, parts);
     }
 
     private static Iterator<Buffer> encode(Targets.Resolved resolved, ServiceView view, boolean all) {

@@ -47,6 +47,7 @@ import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -145,15 +146,14 @@ public final class InstanceRoutes {
             case "agent" -> Registrar.IdScope.AGENT;
             default -> throw RequestBody.invalid("scope has to be service or agent");
         };
-        JsonArray warnings = new JsonArray();
+        List<String> warnings = new ArrayList<>();
         ServiceDefinition definition =
                 ServiceConfig.ofRequest(body, context.pathParam("name"), context.pathParam("id"), warnings::add);
         return registrar
                 .register(permit(context), definition, scope, false)
                 .map(found ->
                         found.orElseThrow(() -> new RejectedException(409, "another request has deregistered it")))
-                .map(InstanceRecord::encode)
-                .map(record -> warnings.isEmpty() ? record : record.put("warnings", warnings));
+                .map(registered -> withWarnings(registered, warnings));
     }
 
     private Future<JsonObject> delete(RoutingContext context) {
@@ -228,7 +228,19 @@ public final class InstanceRoutes {
         boolean wait = Parameters.exactFlag(context, "wait");
         return registrar
                 .override(permit, DiscoveryRoutes.serviceOf(context), context.pathParam("id"), change, wait)
-                .map(InstanceRecord::encode);
+                .map(changed -> withWarnings(changed, ignoredTags(set, changed)));
+    }
+
+    private static List<String> ignoredTags(InstanceOverride set, Instance changed) {
+        return changed.details().attributes().checkTags().stream()
+                .filter(tag -> set.tags().stream().anyMatch(tag::equalsIgnoreCase))
+                .map(tag -> "a check decides the tag " + tag + ", so the override does not set it")
+                .toList();
+    }
+
+    private static JsonObject withWarnings(Instance instance, List<String> warnings) {
+        JsonObject record = InstanceRecord.encode(instance);
+        return warnings.isEmpty() ? record : record.put("warnings", new JsonArray(warnings));
     }
 
     private Future<JsonObject> split(RoutingContext context, RequestBody body) {

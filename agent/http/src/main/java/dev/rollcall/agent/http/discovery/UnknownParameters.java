@@ -28,8 +28,7 @@ final class UnknownParameters {
     private long periodStartNanos = System.nanoTime();
 
     void report(RoutingContext context, List<String> known) {
-        if (context.request().query() == null
-                || known.containsAll(context.queryParams().names())) {
+        if (context.request().query() == null) {
             return;
         }
         String names = context.queryParams().names().stream()

@@ -106,6 +106,10 @@ class PortsAndTagsIT {
                 "'address':'127.0.0.1','port':%d,%s,'checks':[{'http':'%s/missing','tag':'primary'},{'http':'%s/version','tag':'replica','timeout':'1m'}]}"
                         .formatted(host.port, PORTS, agent, agent));
         host.send("PUT /v1/services/db/instances/d1 {" + body);
+        String override = " /v1/services/db/instances/d1/override";
+        assertTrue(host.send(json("POST" + override + " {'tags':['primary']}"))
+                .contains("a check decides the tag primary"));
+        host.send("DELETE" + override);
         host.send(json("POST /v1/external {'service':'rds',") + body);
         host.command("register", "cli", "--address=127.0.0.1", "--port=1", "--check-tag=replica=" + agent + "/version");
         for (String name : List.of("db", "rds", "cli")) {

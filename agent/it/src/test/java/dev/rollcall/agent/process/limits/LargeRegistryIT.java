@@ -422,7 +422,8 @@ class LargeRegistryIT {
         if (json instanceof JsonObject object) {
             Map<String, Object> fields = new TreeMap<>();
             object.forEach(field -> fields.put(field.getKey(), comparable(field.getValue())));
-            fields.keySet().removeIf(name -> name.matches("(?i).*index|Authority"));
+            // A share needs all instances of a service, which a page may lack.
+            fields.keySet().removeIf(name -> name.matches("(?i).*index|Authority|share|noTraffic"));
             return fields;
         }
         return String.valueOf(json);

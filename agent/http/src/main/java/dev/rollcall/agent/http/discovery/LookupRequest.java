@@ -1,0 +1,46 @@
+package dev.rollcall.agent.http.discovery;
+
+import dev.rollcall.agent.http.Parameters;
+import dev.rollcall.registry.model.Target;
+import io.vertx.ext.web.RoutingContext;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The parsed URI of a lookup of one service. Recent ones are kept, because parsing a target costs more than finding its list.
+ *
+ * @param all whether it asks for all instances, instead of the endpoints
+ * @param listKey is equal for requests that get the same list from a service, unless they have a filter
+ */
+record LookupRequest(String uri, List<Target> candidates, boolean all, String listKey) {
+    private static final int MAX_KEPT_LENGTH = 128;
+
+    /** A request replaces the one with the same slot. */
+    private static final AtomicReferenceArray<@Nullable LookupRequest> RECENT = new AtomicReferenceArray<>(64);
+
+    /** @param known the parameters of the route. A request with others is reported each time, and not kept: it may have a token */
+    static LookupRequest of(RoutingContext context, List<String> known, UnknownParameters unknown) {
+        String uri = context.request().uri();
+        int slot = Math.floorMod(uri.hashCode(), RECENT.length());
+        LookupRequest recent = RECENT.get(slot);
+        if (recent != null && recent.uri.equals(uri)) {
+            return recent;
+        }
+        List<Target> candidates = Target.candidates(DiscoveryRoutes.nameOf(context));
+        boolean plain = context.request().query() == null;
+        if (!plain) {
+            candidates = candidates.stream()
+                    .map(target -> target.with(context::queryParam))
+                    .toList();
+        }
+        boolean all = Parameters.exactFlag(context, "all");
+        LookupRequest parsed = new LookupRequest(uri, candidates, all, candidates + " " + all);
+        if (!plain && !known.containsAll(context.queryParams().names())) {
+            unknown.report(context, known);
+        } else if (uri.length() <= MAX_KEPT_LENGTH) {
+            RECENT.set(slot, parsed);
+        }
+        return parsed;
+    }
+}
