@@ -65,7 +65,7 @@ public final class Targets {
 
     /**
      * Returns the candidate that applies; the first one if none has instances. A name that cannot be loaded does not hide a
-     * service that is in memory.
+     * subset whose instances are in memory.
      *
      * @param find {@link Lookup#find} or {@link Lookup#inspect}
      */
@@ -75,11 +75,16 @@ public final class Targets {
         if (candidates.size() == 1) {
             return first;
         }
-        return first.transform(result ->
-                result.succeeded() && exists(result.result().whole())
-                        ? first
-                        : find(candidates.subList(1, candidates.size()), find)
-                                .compose(later -> exists(later.whole()) ? Future.succeededFuture(later) : first));
+        return first.transform(result -> result.succeeded()
+                        && exists(result.result().whole())
+                ? first
+                : find(candidates.subList(1, candidates.size()), find)
+                        .compose(later -> applies(later, result.failed()) ? Future.succeededFuture(later) : first));
+    }
+
+    /** @param doubtful whether a longer name may be registered, so that an empty subset could be a wrong result */
+    private static boolean applies(Resolved later, boolean doubtful) {
+        return doubtful ? !later.view().instances().isEmpty() : exists(later.whole());
     }
 
     private static boolean exists(Lookup.Found found) {

@@ -82,6 +82,7 @@ class TargetsTest {
         assertEquals(
                 view("db", "a"),
                 Targets.find(Target.candidates("a.db"), find).result().view());
+        assertTrue(Targets.find(Target.candidates("eu.db"), find).failed(), "a service of this name may exist");
         assertTrue(Targets.find(Target.candidates("a.web"), find).failed());
     }
 }
