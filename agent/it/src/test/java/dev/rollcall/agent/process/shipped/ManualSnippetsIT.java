@@ -115,6 +115,17 @@ class ManualSnippetsIT {
     }
 
     @Test
+    void theFilesForRoutingNameTheirPortsAndCheckForATag() throws Exception {
+        String web = Shipped.snippet("docs/routing.md", "services:\n  - name: web");
+        String db = Shipped.snippet("docs/routing.md", "services:\n  - name: db");
+        startAgent("--services-file=" + write("services.yaml", web + db.replace("services:\n", "")));
+        Await.until(
+                "Prometheus gets the port",
+                () -> network.get(AGENT + "/v1/prometheus/targets?port=metrics").contains(":9100"));
+        assertTrue(network.get(AGENT + "/v1/agent").contains("\"tag\":\"primary\""));
+    }
+
+    @Test
     void theVariablesOfThePackageFormAClusterWithAService() throws Exception {
         String file = Shipped.file("deploy/conf/rollcall.env").replace("#ROLLCALL", "ROLLCALL");
         String voter = Shipped.snippet("deploy/README.md", "ROLLCALL_NAME=");
