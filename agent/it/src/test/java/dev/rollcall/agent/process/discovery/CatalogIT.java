@@ -94,7 +94,7 @@ class CatalogIT {
         assertEquals(indexed, hazelcastThreads(agent) > 0);
         assertEquals(List.of("web-2", "web-3"), ids(get(port, filtered("meta.version != 7"))));
         assertEquals(
-                "[{\"name\":\"web\",\"endpoints\":1,\"instances\":2,\"statuses\":{\"passing\":1,\"critical\":1}}]",
+                "[{\"name\":\"web\",\"endpoints\":1,\"instances\":2,\"statuses\":{\"passing\":1,\"critical\":1},\"tags\":[\"blue\"]}]",
                 withoutIndex(get(port, "/v1/services?filter=" + encoded("zone == \"eu-1\""))));
         put(etcd, "web-3", Status.PASSING, "eu-1", Map.of());
         Await.until(
