@@ -65,6 +65,8 @@ final class DemoHttpClient {
             }
             objects(response.getJsonArray("instances")).forEach(record -> {
                 String id = record.getString("id");
+                // These fields depend on the other instances, and are no part of the registration.
+                List.of("share", "noTraffic").forEach(record::remove);
                 all.put(id, new Registration(service, id, record.getString("status"), record));
             });
         }
