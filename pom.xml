@@ -14,6 +14,7 @@
     <module>storage/api</module>
     <module>storage</module>
     <module>registry/net</module>
+    <module>registry/client</module>
     <module>registry/resolver</module>
     <module>registry/model</module>
     <module>registry/core</module>
@@ -123,6 +124,11 @@
       <dependency>
         <groupId>dev.rollcall</groupId>
         <artifactId>rollcall-net</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rollcall</groupId>
+        <artifactId>rollcall-client</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -93,6 +93,7 @@
                   </excludes>
                   <includes>
                     <include>dev.rollcall:rollcall-net</include>
+                    <include>dev.rollcall:rollcall-client</include>
                     <include>dev.rollcall:rollcall-model</include>
                     <include>dev.rollcall:rollcall-registry-core</include>
                     <include>io.vertx:vertx-core</include>

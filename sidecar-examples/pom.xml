@@ -69,6 +69,7 @@
                   </excludes>
                   <includes>
                     <include>dev.rollcall:rollcall-net</include>
+                    <include>dev.rollcall:rollcall-client</include>
                     <include>dev.rollcall:rollcall-resolver</include>
                   </includes>
                 </bannedDependencies>

@@ -112,6 +112,7 @@
                   </excludes>
                   <includes>
                     <include>dev.rollcall:rollcall-net</include>
+                    <include>dev.rollcall:rollcall-client</include>
                     <include>dev.rollcall:rollcall-model</include>
                     <include>dev.rollcall:rollcall-agent-client</include>
                     <include>dev.rollcall:rollcall-agent-cli</include>

@@ -21,6 +21,10 @@
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-model</artifactId>
     </dependency>
     <dependency>
@@ -84,6 +88,7 @@
                   </excludes>
                   <includes>
                     <include>dev.rollcall:rollcall-net</include>
+                    <include>dev.rollcall:rollcall-client</include>
                     <include>dev.rollcall:rollcall-model</include>
                     <include>dev.rollcall:rollcall-agent-client</include>
                     <include>dev.rollcall:rollcall-storage-api</include>

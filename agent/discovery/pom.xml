@@ -128,6 +128,7 @@
                     <include>dev.rollcall:rollcall-model</include>
                     <include>dev.rollcall:rollcall-resolver</include>
                     <include>dev.rollcall:rollcall-net</include>
+                    <include>dev.rollcall:rollcall-client</include>
                     <include>dev.rollcall:rollcall-storage-api</include>
                   </includes>
                 </bannedDependencies>

@@ -200,6 +200,7 @@
                   </excludes>
                   <includes>
                     <include>dev.rollcall:rollcall-net</include>
+                    <include>dev.rollcall:rollcall-client</include>
                     <include>dev.rollcall:rollcall-raft</include>
                     <include>dev.rollcall:rollcall-storage</include>
                     <include>dev.rollcall:rollcall-storage-api</include>

@@ -9,12 +9,16 @@
   </parent>
   <artifactId>rollcall-resolver</artifactId>
   <name>Rollcall :: registry :: resolver</name>
-  <description>What an application or a gateway embeds: registers services with an agent, and follows their endpoints.</description>
+  <description>Sends the requests of a Vert.x HTTP client to services by name.</description>
 
   <dependencies>
     <dependency>
       <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-net</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-client</artifactId>
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>
@@ -70,13 +74,14 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>registry/resolver may use registry/net, vertx-core and slf4j-api only, because gateways embed this jar</message>
+                  <message>registry/resolver may use registry/client, registry/net, vertx-core and slf4j-api only, because gateways embed this jar</message>
                   <excludes>
                     <exclude>*:*:*:jar:compile</exclude>
                     <exclude>*:*:*:jar:runtime</exclude>
                   </excludes>
                   <includes>
                     <include>dev.rollcall:rollcall-net</include>
+                    <include>dev.rollcall:rollcall-client</include>
                     <include>io.vertx:vertx-core</include>
                     <include>io.vertx:vertx-core-logging</include>
                     <include>io.netty:*</include>

@@ -2,6 +2,8 @@ package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.cli.run.Launcher;
 import dev.rollcall.agent.cli.run.Registration;
+import dev.rollcall.client.wire.Daemons;
+import dev.rollcall.client.wire.Heartbeat;
 import dev.rollcall.net.registration.AgentRegistration;
 import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.Json;
@@ -11,15 +13,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Executor;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
  * Registers the process of {@code rollcall run} with the agent of this host. An additional TTL check ends
- * the registration if this command is killed. All requests run on one thread, so no heartbeat follows the deregistration.
+ * the registration if this command is killed.
  */
 final class LocalRegistration implements Registration, AgentRegistration.Transport {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -30,21 +30,22 @@ final class LocalRegistration implements Registration, AgentRegistration.Transpo
     private final ServiceOptions service;
     private final AgentRegistration agent;
     private final String checkId;
-    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
-
-    private boolean registered;
-    private String problem = "";
+    private final Heartbeat heartbeat;
+    private final Executor workers = Daemons.workers("registration");
 
     LocalRegistration(LastingCommand command, ServiceOptions service) {
         this.command = command;
         this.service = service;
         this.agent = new AgentRegistration(this, service.name(), service.id());
         this.checkId = "run:" + service.id();
+        Heartbeat.Requests requests = new Heartbeat.Requests(() -> register(agentAddress(), "passing"), this::renew);
+        this.heartbeat =
+                new Heartbeat(service.id(), service.ttl(), () -> requests, (level, text) -> command.report(text));
     }
 
     @Override
     public CompletableFuture<?> open() {
-        return CompletableFuture.runAsync(this::registerFirst, thread);
+        return CompletableFuture.runAsync(this::registerFirst, workers);
     }
 
     /** A second command with the same ID would deregister the instance of the first one when it ends. */
@@ -59,8 +60,7 @@ final class LocalRegistration implements Registration, AgentRegistration.Transpo
             throw new CommandException("process " + owner.group(1) + " has registered " + service.id()
                     + ": stop it, or use another --service-port or --service-id");
         }
-        register(address, "starting");
-        registered = true;
+        heartbeat.register(() -> register(address, "starting"));
     }
 
     private static String describe(ProcessHandle process) {
@@ -83,48 +83,33 @@ final class LocalRegistration implements Registration, AgentRegistration.Transpo
 
     @Override
     public void processStarted() {
-        var unused =
-                thread.scheduleWithFixedDelay(this::heartbeat, 0, service.ttl().toMillis() / 4, TimeUnit.MILLISECONDS);
+        heartbeat.wake();
+        heartbeat.start(null);
     }
 
-    private void heartbeat() {
+    private boolean renew() {
         try {
-            if (registered && !agent.report(checkId, "passing", "")) {
-                register(agentAddress(), "passing");
-                command.report("the agent had lost " + service.id() + "; registered it again");
-            } else if (registered && !problem.isEmpty()) {
-                command.report("the agent renews " + service.id() + " again");
-            }
-            problem = "";
-        } catch (RuntimeException e) { // any exception would end the heartbeats
-            String reason = String.valueOf(e.getMessage());
-            if (!reason.equals(problem)) {
-                command.report("cannot renew " + service.id() + ", retrying: " + reason);
-            }
-            problem = reason;
+            return agent.report(checkId, "passing", "");
+        } catch (CommandException e) {
+            throw new CommandException("cannot renew " + service.id() + ": " + e.line());
         }
     }
 
     @Override
     public CompletableFuture<?> drain() {
-        return CompletableFuture.supplyAsync(this::deregister, thread)
-                .thenCompose(drained -> new CompletableFuture<Boolean>()
-                        .completeOnTimeout(true, drained ? service.drainDelay().toMillis() : 0, TimeUnit.MILLISECONDS));
+        return CompletableFuture.runAsync(
+                () -> heartbeat.drain(this::deregister, service.drainDelay()).join(), workers);
     }
 
     @Override
     public void close() {
-        CompletableFuture.supplyAsync(this::deregister, thread).join();
-        thread.shutdown();
+        var unused = heartbeat.drain(this::deregister, Duration.ZERO);
     }
 
+    /** Leaves the instance alone if the registration was refused, because it can be that of another process. */
     private boolean deregister() {
-        if (!registered) {
-            return false;
-        }
-        registered = false;
         try {
-            return agent.deregister();
+            return heartbeat.wasAccepted() && agent.deregister();
         } catch (CommandException e) {
             command.report("cannot deregister " + service.id() + ", so it expires: " + e.line());
             return false;

@@ -59,12 +59,7 @@ final class AgentConnection {
         this.backoff = new Backoff(Math.min(FIRST_BACKOFF_MS, maxBackoffMs), maxBackoffMs, new Random());
         this.onConnected = onConnected;
         this.onDisconnected = onDisconnected;
-        this.client = newClient(vertx);
-    }
-
-    /** Creates a client for {@link #open}. */
-    static HttpClientAgent newClient(Vertx vertx) {
-        return vertx.createHttpClient(new HttpClientOptions()
+        this.client = vertx.createHttpClient(new HttpClientOptions()
                 .setProtocolVersion(HttpVersion.HTTP_2)
                 .setHttp2ClearTextUpgrade(false)
                 .setConnectTimeout(CONNECT_TIMEOUT_MS));
@@ -79,7 +74,7 @@ final class AgentConnection {
         Authority agent = agent();
         // A suspended process still accepts connections but never responds.
         long deadline = vertx.setTimer(CONNECT_TIMEOUT_MS, timer -> tryNext(attemptedIndex, "does not respond"));
-        open(vertx, client, options, agent)
+        open(agent)
                 .onComplete(done -> vertx.cancelTimer(deadline))
                 .onComplete(opened -> connected(attemptedIndex, opened), failure -> {
                     closed |= failure instanceof ClientClosedException;
@@ -88,8 +83,7 @@ final class AgentConnection {
     }
 
     /** Opens a connection with the TLS settings of the options. */
-    static Future<HttpClientConnection> open(
-            Vertx vertx, HttpClientAgent client, RollcallOptions options, Authority agent) {
+    private Future<HttpClientConnection> open(Authority agent) {
         HttpConnectOptions to = new HttpConnectOptions().setHost(agent.host()).setPort(agent.port());
         AgentTls files = options.tls();
         return files != null

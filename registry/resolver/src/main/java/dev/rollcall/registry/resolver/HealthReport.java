@@ -1,5 +1,6 @@
 package dev.rollcall.registry.resolver;
 
+import dev.rollcall.client.Health;
 import java.util.Objects;
 
 /**
@@ -8,7 +9,6 @@ import java.util.Objects;
  * @param text explanation for operators, without secrets; cut after 4,096 characters
  */
 public record HealthReport(Level level, String text) {
-    private static final int MAX_TEXT = 4_096;
 
     /** The levels, from best to worst. */
     public enum Level {
@@ -23,9 +23,7 @@ public record HealthReport(Level level, String text) {
     /** Cuts the text to the length that an agent keeps. */
     public HealthReport {
         Objects.requireNonNull(level, "level");
-        if (Objects.requireNonNull(text, "text").length() > MAX_TEXT) {
-            text = text.substring(0, Character.isHighSurrogate(text.charAt(MAX_TEXT - 1)) ? MAX_TEXT - 1 : MAX_TEXT);
-        }
+        text = Health.warning(text).text();
     }
 
     /** Returns {@link Level#PASSING} without a text. */
@@ -43,9 +41,7 @@ public record HealthReport(Level level, String text) {
         return new HealthReport(Level.CRITICAL, text);
     }
 
-    /** Returns the report with the worse level; of equal ones, this one if it has a text. */
-    HealthReport worse(HealthReport other) {
-        int order = level.compareTo(other.level);
-        return order > 0 || (order == 0 && !text.isEmpty()) ? this : other;
+    Health toClient() {
+        return new Health(Health.Level.valueOf(level.name()), text);
     }
 }

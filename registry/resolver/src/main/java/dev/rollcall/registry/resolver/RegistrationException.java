@@ -8,10 +8,18 @@ public final class RegistrationException extends RuntimeException {
     private final int httpStatus;
     private final boolean refusal;
 
-    RegistrationException(String message, int httpStatus, boolean refusal) {
-        super(message);
-        this.httpStatus = httpStatus;
-        this.refusal = refusal;
+    RegistrationException(dev.rollcall.client.RegistrationException cause) {
+        super(cause.getMessage() + options(cause));
+        this.httpStatus = cause.httpStatus();
+        this.refusal = cause.isRefusal();
+    }
+
+    private static String options(dev.rollcall.client.RegistrationException cause) {
+        return switch (cause.httpStatus()) {
+            case 0 -> cause.isRefusal() ? " in RollcallOptions.withCaFile and withCertificate" : "";
+            case 401, 403 -> " with RollcallOptions.withToken";
+            default -> "";
+        };
     }
 
     /** Returns the status of the agent's response; 0 if there was none. */

@@ -1,40 +1,17 @@
 package dev.rollcall.registry.resolver;
 
-import dev.rollcall.net.registration.AgentRegistration;
-import dev.rollcall.net.text.HostNames;
-import dev.rollcall.net.text.Labels;
+import dev.rollcall.client.Instance;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /** The instance that {@link RollcallClient#register} registers. Immutable: each {@code with} method returns a copy. */
 public final class RegistrationOptions {
-    private static final int MAX_PORT = 65_535;
-    private static final int MAX_WEIGHT = 65_535;
+    final Instance instance;
 
-    private static final Duration MIN_TTL = Duration.ofSeconds(2);
-    private static final Duration MAX_TIME = Duration.ofHours(1);
-
-    private final String service;
-    private final int port;
-
-    // Modified only while a copy is created. The entry has the format of the services file.
-    private final Map<String, Object> entry = new HashMap<>();
-    private final Map<String, Integer> ports = new LinkedHashMap<>();
-    private Supplier<HealthReport> health = HealthReport::passing;
-    private Duration ttl = Duration.ofSeconds(10);
-    private Duration drainDelay = Duration.ofSeconds(3);
-
-    private RegistrationOptions(String service, int port) {
-        this.service = service;
-        this.port = port;
+    private RegistrationOptions(Instance instance) {
+        this.instance = instance;
     }
 
     /**
@@ -45,53 +22,37 @@ public final class RegistrationOptions {
      * @throws IllegalArgumentException if the name or the port is invalid
      */
     public static RegistrationOptions of(String service, int port) {
-        Labels.requireName("service name", service);
-        require(port >= 1 && port <= MAX_PORT, "port must be 1 to " + MAX_PORT + ": " + port);
-        return new RegistrationOptions(service, port);
-    }
-
-    private RegistrationOptions with(Consumer<RegistrationOptions> change) {
-        RegistrationOptions copy = new RegistrationOptions(service, port);
-        copy.entry.putAll(entry);
-        copy.ports.putAll(ports);
-        copy.health = health;
-        copy.ttl = ttl;
-        copy.drainDelay = drainDelay;
-        change.accept(copy);
-        return copy;
+        return new RegistrationOptions(Instance.of(service, port));
     }
 
     /** Sets the host name or IP address that clients connect to; by default that of the agent's host. */
     public RegistrationOptions withAddress(String host) {
-        return with(copy -> copy.entry.put("address", HostNames.require("address", host)));
+        return new RegistrationOptions(instance.withAddress(host));
     }
 
     /** Adds a port that clients select by its name, such as {@code grpc}. The port of {@link #of} stays the default. */
     public RegistrationOptions withPort(String name, int number) {
-        require(!ports.containsKey(Objects.requireNonNull(name, "name")), "the port '" + name + "' is named twice");
-        return with(copy -> copy.ports.put(name, number));
+        return new RegistrationOptions(instance.withPort(name, number));
     }
 
     /** Sets the zone; by default that of {@link RollcallOptions#withZone}. */
     public RegistrationOptions withZone(String name) {
-        return with(copy -> copy.entry.put("zone", Objects.requireNonNull(name, "zone")));
+        return new RegistrationOptions(instance.withZone(name));
     }
 
     /** Sets the relative share of the traffic, 1 to 65535; 100 by default. */
     public RegistrationOptions withWeight(int share) {
-        require(share >= 1 && share <= MAX_WEIGHT, "weight must be 1 to " + MAX_WEIGHT + ": " + share);
-        return with(copy -> copy.entry.put("weight", share));
+        return new RegistrationOptions(instance.withWeight(share));
     }
 
     /** Sets all tags. */
     public RegistrationOptions withTags(String... all) {
-        require(!List.of(all).contains(""), "a tag must not be empty");
-        return with(copy -> copy.entry.put("tags", Stream.of(all).distinct().toList()));
+        return new RegistrationOptions(instance.withTags(all));
     }
 
     /** Sets all metadata. */
     public RegistrationOptions withMeta(Map<String, String> all) {
-        return with(copy -> copy.entry.put("meta", new TreeMap<>(Map.copyOf(all))));
+        return new RegistrationOptions(instance.withMeta(all));
     }
 
     /**
@@ -99,7 +60,9 @@ public final class RegistrationOptions {
      * exception counts as critical. While it blocks, no heartbeat is sent, so the instance expires after its TTL.
      */
     public RegistrationOptions withHealth(Supplier<HealthReport> supplier) {
-        return with(copy -> copy.health = Objects.requireNonNull(supplier, "supplier"));
+        Objects.requireNonNull(supplier, "supplier");
+        return new RegistrationOptions(instance.withHealth(() ->
+                Objects.requireNonNull(supplier.get(), "the result is null").toClient()));
     }
 
     /**
@@ -107,48 +70,11 @@ public final class RegistrationOptions {
      * deregistered after a second TTL. Four heartbeats are sent in each TTL.
      */
     public RegistrationOptions withTtl(Duration time) {
-        require(time.compareTo(MIN_TTL) >= 0 && time.compareTo(MAX_TIME) <= 0, "ttl must be 2 s to 1 h: " + time);
-        return with(copy -> copy.ttl = time);
+        return new RegistrationOptions(instance.withTtl(time));
     }
 
     /** Sets how long {@link ServiceRegistration#close} waits after the deregistration, at most 1 h; 3 s by default. */
     public RegistrationOptions withDrainDelay(Duration delay) {
-        require(!delay.isNegative() && delay.compareTo(MAX_TIME) <= 0, "drainDelay must be 0 to 1 h: " + delay);
-        return with(copy -> copy.drainDelay = delay);
-    }
-
-    /** Returns an ID that is unique at the agent, and the same after a restart. */
-    String id() {
-        return AgentRegistration.defaultId(service, (String) entry.getOrDefault("address", ""), port);
-    }
-
-    String service() {
-        return service;
-    }
-
-    Supplier<HealthReport> health() {
-        return health;
-    }
-
-    Duration ttl() {
-        return ttl;
-    }
-
-    Duration drainDelay() {
-        return drainDelay;
-    }
-
-    /** Returns the entry without ID and checks. The agent validates named ports, zone, tags and metadata. */
-    Map<String, Object> entry(String defaultZone) {
-        Map<String, Object> complete = new HashMap<>(entry);
-        complete.putAll(Map.of("name", service, "port", port, "ports", ports));
-        complete.merge("zone", defaultZone, (given, fallback) -> given.equals("") ? fallback : given);
-        return complete;
-    }
-
-    private static void require(boolean condition, String message) {
-        if (!condition) {
-            throw new IllegalArgumentException(message);
-        }
+        return new RegistrationOptions(instance.withDrainDelay(delay));
     }
 }

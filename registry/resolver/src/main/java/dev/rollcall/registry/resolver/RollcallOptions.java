@@ -1,7 +1,9 @@
 package dev.rollcall.registry.resolver;
 
+import dev.rollcall.client.Rollcall;
+import dev.rollcall.client.RollcallBuilder;
+import dev.rollcall.client.wire.HttpAgent;
 import dev.rollcall.net.Authority;
-import dev.rollcall.net.text.HostNames;
 import dev.rollcall.registry.balance.EjectionPolicy;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.RequestOptions;
@@ -15,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Agents, timeouts and limits of a {@link RollcallResolver} or a {@link RollcallClient}. Immutable: each {@code with} method returns a copy. */
 public final class RollcallOptions {
-    private static final int DEFAULT_AGENT_PORT = 2379;
+
     private static final String HTTPS = "https://";
 
     // Modified only while a copy is created.
@@ -68,7 +70,7 @@ public final class RollcallOptions {
         RollcallOptions options = new RollcallOptions();
         options.tls = agents[0].startsWith(HTTPS) ? new AgentTls(null, null, null) : null;
         options.agents = Arrays.stream(agents)
-                .map(agent -> parseAgent(agent, options.tls != null))
+                .map(agent -> HttpAgent.parseAddress(agent, options.tls != null))
                 .toList();
         return options;
     }
@@ -105,11 +107,7 @@ public final class RollcallOptions {
 
     /** Sets the token for registrations, and for lookups at agents with {@code --require-read-permission}. Surrounding white space is ignored. */
     public RollcallOptions withToken(String text) {
-        String stripped = text.strip();
-        if (!stripped.matches("[!-~]+")) {
-            throw new IllegalArgumentException("the token is not one word: use the output of 'rollcall token create'");
-        }
-        return with(copy -> copy.token = stripped);
+        return with(copy -> copy.token = HttpAgent.parseToken(text));
     }
 
     /** Adds the token to a request, if there is one. */
@@ -180,6 +178,27 @@ public final class RollcallOptions {
         return agents.stream()
                 .map(agent -> HostAndPort.create(bracketed(agent.host()), agent.port()))
                 .toList();
+    }
+
+    RollcallBuilder toBuilder() {
+        RollcallBuilder builder = Rollcall.builder()
+                .agents(agents.stream()
+                        .map(agent -> (tls == null ? "" : HTTPS) + agent)
+                        .toArray(String[]::new))
+                .zone(zone)
+                .firstListTimeout(firstListTimeout)
+                .silenceTimeout(silenceTimeout)
+                .maxBackoff(maxBackoff)
+                .maxTargets(maxServices)
+                .cacheDirectory(cacheDirectory)
+                .cacheMaxAge(cacheMaxAge);
+        if (tls != null && tls.ca() != null) {
+            builder.caFile(tls.ca());
+        }
+        if (tls != null && tls.certificate() != null && tls.key() != null) {
+            builder.certificate(tls.certificate(), tls.key());
+        }
+        return token == null ? builder : builder.token(token);
     }
 
     List<Authority> agentAddresses() {
@@ -277,25 +296,6 @@ public final class RollcallOptions {
             throw new IllegalArgumentException("maxServices must be at least 1: " + services);
         }
         return services;
-    }
-
-    private static Authority parseAgent(String text, boolean tls) {
-        if (text.startsWith(HTTPS) != tls) {
-            throw new IllegalArgumentException("either all agents or none must begin with https://: " + text);
-        }
-        try {
-            Authority agent =
-                    Authority.parse(text.substring(tls ? HTTPS.length() : 0).trim());
-            int port = agent.port() == Authority.NO_PORT
-                    ? DEFAULT_AGENT_PORT
-                    : agent.requirePort().port();
-            if (port == 0) {
-                throw new IllegalArgumentException("port 0");
-            }
-            return new Authority(HostNames.require("host", agent.host()), port);
-        } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("invalid agent address, expected host:port: " + text, e);
-        }
     }
 
     private static Duration requirePositive(String name, Duration duration) {

@@ -1,5 +1,7 @@
 package dev.rollcall.registry.resolver;
 
+import dev.rollcall.client.EndpointCache;
+import dev.rollcall.client.FollowedList;
 import dev.rollcall.net.text.TargetText;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -19,8 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executor;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +55,7 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
     private final AgentConnection link;
     private final EndpointBalancer balancer;
     private final @Nullable EndpointCache cache;
+    private final FollowedList.Settings settings;
     private final Map<String, ServiceFeed> feeds = new ConcurrentHashMap<>();
     private final List<ServiceFeed.Listener> listeners = new CopyOnWriteArrayList<>();
     private volatile boolean closed;
@@ -65,7 +66,10 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
         this.options = options;
         this.balancer = new EndpointBalancer(options, this::traffic, System::nanoTime);
         Path directory = options.cacheDirectory();
-        this.cache = directory == null ? null : new EndpointCache(vertx, context, directory, options.cacheMaxAge());
+        System.Logger log = new Slf4jLogger(ServiceFeed.class);
+        this.cache = directory == null ? null : new EndpointCache(directory, options.cacheMaxAge(), log);
+        this.settings = new FollowedList.Settings(
+                task -> context.runOnContext(v -> task.run()), options.firstListTimeout(), cache, log);
         this.link = new AgentConnection(
                 vertx,
                 options,
@@ -133,9 +137,10 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
         Promise<Void> done = Promise.promise();
         closed = true;
         context.runOnContext(v -> {
-            feeds.values().forEach(ServiceFeed::close);
+            feeds.values().forEach(feed -> feed.close(false));
             feeds.clear();
-            Future<Void> written = cache == null ? Future.succeededFuture() : cache.flush();
+            Future<Void> written =
+                    cache == null ? Future.succeededFuture() : Future.fromCompletionStage(cache.written(), context);
             Future.join(link.close(), written).<Void>mapEmpty().onComplete(done);
         });
         return done.future();
@@ -149,28 +154,6 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
                 .toList();
     }
 
-    /** Follows a service until its last subscription is closed. For a resolver that no HTTP client uses. */
-    synchronized ServiceSubscription subscribe(
-            String service, Consumer<List<ServiceEndpoint>> callback, Executor executor) {
-        ServiceFeed feed = follow(service);
-        ServiceSubscription subscription = new ServiceSubscription(feed, callback, executor, this::unsubscribe);
-        feed.subscriptions().add(subscription);
-        context.runOnContext(v -> {
-            List<ServiceEndpoint> known = feed.endpoints();
-            if (known != null) {
-                subscription.offer(known);
-            }
-        });
-        return subscription;
-    }
-
-    private synchronized void unsubscribe(ServiceSubscription subscription) {
-        ServiceFeed feed = subscription.feed();
-        if (feed.subscriptions().remove(subscription) && feed.subscriptions().isEmpty() && !closed) {
-            remove(feed);
-        }
-    }
-
     /** Adds a listener, which is also told about the current services. */
     void addFeedListener(ServiceFeed.Listener listener) {
         context.runOnContext(v -> {
@@ -182,9 +165,9 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
     private void start() {
         link.connect();
         if (cache != null) {
-            cache.deleteExpired();
-            long touchMs = Math.max(1, options.cacheMaxAge().toMillis() / 10);
-            repeatUntilClosed(touchMs, () -> touchCache(cache));
+            repeatUntilClosed(
+                    cache.touchPeriodMs(),
+                    () -> cache.touch(feeds.values().stream().map(ServiceFeed::list)));
         }
         long shortestMs = Math.min(
                 options.silenceTimeout().toMillis(), options.firstListTimeout().toMillis());
@@ -199,14 +182,6 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
                 task.run();
             }
         });
-    }
-
-    /** Marks the cached lists that are up to date, because a file is written only when its list changes. */
-    private void touchCache(EndpointCache files) {
-        files.touch(feeds.values().stream()
-                .filter(ServiceFeed::isLive)
-                .map(ServiceFeed::service)
-                .toList());
     }
 
     private ServiceTraffic traffic(String service) {
@@ -239,34 +214,26 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
         if (feeds.size() >= options.maxServices()) {
             evictUnusedFeed(service);
         }
-        ServiceFeed feed = new ServiceFeed(service, vertx, options, link, cache, listeners);
+        ServiceFeed feed = new ServiceFeed(service, vertx, options, link, settings, listeners);
         feeds.put(service, feed);
         context.runOnContext(v -> feed.start(link.connection()));
         return feed;
     }
 
     /**
-     * Removes the least recently used service without endpoints and subscriptions, so that requests for non-existent names cannot block
+     * Removes the least recently used service without endpoints, so that requests for non-existent names cannot block
      * existing services. If there is none, it removes a target, because one service has any number of them.
      */
     private void evictUnusedFeed(String wanted) {
         ServiceFeed unused = feeds.values().stream()
-                .filter(feed -> (feed.isEmpty() || TargetText.maySelect(feed.service()))
-                        && feed.subscriptions().isEmpty())
+                .filter(feed -> feed.isEmpty() || TargetText.maySelect(feed.service()))
                 .min(Comparator.comparing(ServiceFeed::isEmpty)
                         .reversed()
                         .thenComparingLong(ServiceFeed::lastUsedNanos))
                 .orElseThrow(() -> new NoEndpointsException(
                         wanted,
                         "cannot follow " + wanted + ": already following " + options.maxServices() + " services"));
-        remove(unused);
-        if (cache != null && !unused.isEmpty()) {
-            context.runOnContext(v -> cache.save(unused.service(), EndpointList.parse(unused.service(), "{}")));
-        }
-    }
-
-    private void remove(ServiceFeed feed) {
-        feeds.remove(feed.service());
-        context.runOnContext(v -> feed.close());
+        feeds.remove(unused.service());
+        context.runOnContext(v -> unused.close(true));
     }
 }

@@ -1,16 +1,13 @@
 package dev.rollcall.registry.resolver;
 
+import dev.rollcall.client.Endpoint;
 import dev.rollcall.net.text.HostNames;
-import dev.rollcall.net.text.Labels;
 import dev.rollcall.net.text.TargetText;
 import io.netty.util.NetUtil;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.SocketAddress;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 
 /**
  * An instance that may receive traffic, as reported by an agent.
@@ -40,8 +37,6 @@ public record ServiceEndpoint(
         String name,
         String registeredId) {
 
-    private static final int DEFAULT_WEIGHT = 100;
-
     /** Copies the collections and validates the fields that a connection needs. */
     public ServiceEndpoint {
         if (id.isEmpty() || address.isEmpty() || port < 1 || port > 65535) {
@@ -66,39 +61,26 @@ public record ServiceEndpoint(
         this(service, id, address, port, status, zone, tags, meta, weight, service, id);
     }
 
-    /**
-     * Parses one endpoint of an agent's response.
-     *
-     * @throws IllegalArgumentException if a required field is missing or invalid
-     * @throws ClassCastException if a field has the wrong type
-     */
-    static ServiceEndpoint fromJson(String service, JsonObject json) {
-        Map<String, String> meta = new TreeMap<>();
-        json.getJsonObject("meta", new JsonObject()).forEach(pair -> meta.put(pair.getKey(), "" + pair.getValue()));
-        List<String> tags = json.getJsonArray("tags", new JsonArray()).stream()
-                .map(String::valueOf)
-                .toList();
-        String name = json.getString("name", HostNames.isLabel(service) ? service : nameOf(service, json));
-        return new ServiceEndpoint(
-                // The load balancer finds the feed by this text.
-                HostNames.isLabel(service) || !TargetText.key(name).equals(service) ? service : name,
-                json.getString("id", ""),
-                json.getString("address", ""),
-                json.getInteger("port", 0),
-                json.getString("status", "passing"),
-                json.getString("zone", ""),
-                tags,
-                meta,
-                // Agents of 0.2.0 can send the weight 0.
-                Math.max(1, json.getInteger("weight", DEFAULT_WEIGHT)),
-                name,
-                json.getString("registeredId", json.getString("id", "")));
+    static List<ServiceEndpoint> of(String target, List<Endpoint> list) {
+        return list.stream().map(endpoint -> of(target, endpoint)).toList();
     }
 
-    /** Records have no name if it equals the label, and those from agents of 0.2.0 never have one. */
-    private static String nameOf(String target, JsonObject json) {
-        String label = json.getString("service", target);
-        return label.equals(Labels.of(target)) ? target : label;
+    private static ServiceEndpoint of(String target, Endpoint e) {
+        // The load balancer finds the feed by this text.
+        String service =
+                HostNames.isLabel(target) || !TargetText.key(e.service()).equals(target) ? target : e.service();
+        return new ServiceEndpoint(
+                service,
+                e.id(),
+                e.address(),
+                e.port(),
+                e.status(),
+                e.zone(),
+                e.tags(),
+                e.meta(),
+                e.weight(),
+                e.service(),
+                e.registeredId());
     }
 
     /** Whether a connection to this remote address is one to the endpoint. */

@@ -1,5 +1,7 @@
 package dev.rollcall.registry.resolver;
 
+import dev.rollcall.client.FollowedList;
+import dev.rollcall.client.wire.EventStream;
 import dev.rollcall.net.text.EventStreamParser;
 import dev.rollcall.net.text.Labels;
 import dev.rollcall.net.text.PlainText;
@@ -13,7 +15,6 @@ import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.RequestOptions;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,16 +29,13 @@ final class ServiceStream {
 
     private static final Logger LOG = LoggerFactory.getLogger(ServiceStream.class);
 
-    /** Sufficient for about 50,000 endpoints. */
-    private static final int MAX_EVENT_BYTES = 16 * 1024 * 1024;
-
     private static final String EVENT_STREAM = "text/event-stream";
 
     private final String service;
     private final Vertx vertx;
     private final RollcallOptions options;
     private final AgentConnection link;
-    private final Consumer<EndpointList> listener;
+    private final FollowedList list;
 
     private @Nullable HttpClientRequest request;
     /** The last connection whose agent knows no targets. */
@@ -51,23 +49,12 @@ final class ServiceStream {
     /** Number of streams opened so far. Events of earlier streams are ignored. */
     private int streamNumber;
 
-    /** @param listener receives each list; an exception from it counts as an invalid list */
-    ServiceStream(
-            String service,
-            Vertx vertx,
-            RollcallOptions options,
-            AgentConnection link,
-            Consumer<EndpointList> listener) {
+    ServiceStream(String service, Vertx vertx, RollcallOptions options, AgentConnection link, FollowedList list) {
         this.service = service;
         this.vertx = vertx;
         this.options = options;
         this.link = link;
-        this.listener = listener;
-    }
-
-    /** Returns the number of the current stream, which changes when it ends. */
-    int number() {
-        return streamNumber;
+        this.list = list;
     }
 
     /** Opens the stream on a connection if it is not open. */
@@ -110,6 +97,7 @@ final class ServiceStream {
         streamNumber++;
         isOpen = false;
         request = null;
+        list.disconnected();
     }
 
     /**
@@ -156,7 +144,7 @@ final class ServiceStream {
             reopenLater(connection, "status " + response.statusCode() + ", content type " + type);
             return;
         }
-        EventStreamParser parser = new EventStreamParser(MAX_EVENT_BYTES, this::handleEvent);
+        EventStreamParser parser = new EventStreamParser(EventStream.MAX_EVENT_BYTES, this::handleEvent);
         response.handler(chunk -> {
             if (number != streamNumber) {
                 return;
@@ -214,10 +202,9 @@ final class ServiceStream {
 
     private void handleEvent(String event, String data) {
         if (event.equals("endpoints")) {
-            EndpointList list = EndpointList.parse(service, data);
+            list.received(data);
             hasList = true;
             link.resetBackoff();
-            listener.accept(list);
         }
     }
 }

@@ -1,38 +1,26 @@
 package dev.rollcall.registry.resolver;
 
+import dev.rollcall.client.Endpoint;
+import dev.rollcall.client.Rollcall;
+import dev.rollcall.client.Subscription;
+import dev.rollcall.net.text.TargetText;
 import java.util.List;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.function.Supplier;
 
 /** Passes the endpoint lists of one service to a callback until {@link #close}: see {@link RollcallClient#subscribe}. Thread-safe. */
 public final class ServiceSubscription implements AutoCloseable {
 
-    private static final Logger LOG = LoggerFactory.getLogger(ServiceSubscription.class);
-
-    private final ServiceFeed feed;
-    private final Consumer<List<ServiceEndpoint>> callback;
-    private final Executor executor;
-    private final Consumer<ServiceSubscription> onClosed;
+    private final String target;
+    private final Subscription subscription;
 
     // Guarded by this.
-    private @Nullable List<ServiceEndpoint> latest;
-    private @Nullable List<ServiceEndpoint> delivered;
-    private boolean delivering;
-    private boolean closed;
+    private List<Endpoint> source = List.of();
+    private List<ServiceEndpoint> converted = List.of();
 
-    ServiceSubscription(
-            ServiceFeed feed,
-            Consumer<List<ServiceEndpoint>> callback,
-            Executor executor,
-            Consumer<ServiceSubscription> onClosed) {
-        this.feed = feed;
-        this.callback = callback;
-        this.executor = executor;
-        this.onClosed = onClosed;
+    ServiceSubscription(Rollcall client, String service, Consumer<List<ServiceEndpoint>> callback) {
+        this.target = TargetText.key(service);
+        this.subscription = translating(() -> client.subscribe(service, list -> callback.accept(convert(list))));
     }
 
     /**
@@ -42,59 +30,29 @@ public final class ServiceSubscription implements AutoCloseable {
      * @throws NoEndpointsException if no list arrives within {@link RollcallOptions#firstListTimeout}, or after {@link #close}
      */
     public List<ServiceEndpoint> endpoints() {
-        synchronized (this) {
-            if (closed) {
-                throw new NoEndpointsException(feed.service(), "the subscription to " + feed.service() + " is closed");
-            }
-            if (latest != null) {
-                return latest;
-            }
-        }
-        try {
-            return feed.firstList().toCompletionStage().toCompletableFuture().join();
-        } catch (CompletionException e) {
-            throw e.getCause() instanceof NoEndpointsException none ? none : e;
-        }
+        return convert(translating(subscription::endpoints));
     }
 
     /** Ends the subscription. Does not wait for a callback that is in progress, and may be called from it. */
     @Override
     public void close() {
-        end();
-        onClosed.accept(this);
+        subscription.close();
     }
 
-    ServiceFeed feed() {
-        return feed;
-    }
-
-    synchronized void end() {
-        closed = true;
-    }
-
-    /** Replaces the list that the callback has not received yet. Never blocks. */
-    synchronized void offer(List<ServiceEndpoint> endpoints) {
-        latest = endpoints;
-        if (!delivering && !closed && endpoints != delivered) {
-            executor.execute(this::deliver);
-            delivering = true;
+    /** Converts each list once, because a gateway may ask for it with each request. */
+    private synchronized List<ServiceEndpoint> convert(List<Endpoint> list) {
+        if (list != source) {
+            source = list;
+            converted = ServiceEndpoint.of(target, list);
         }
+        return converted;
     }
 
-    private void deliver() {
-        for (List<ServiceEndpoint> endpoints = next(); endpoints != null; endpoints = next()) {
-            try {
-                callback.accept(endpoints);
-            } catch (Throwable e) { // any failure would end the deliveries
-                LOG.warn("service {}: a subscriber has failed; it gets the next list", feed.service(), e);
-            }
+    private static <T> T translating(Supplier<T> call) {
+        try {
+            return call.get();
+        } catch (dev.rollcall.client.NoEndpointsException e) {
+            throw new NoEndpointsException(e.service(), String.valueOf(e.getMessage()));
         }
-    }
-
-    private synchronized @Nullable List<ServiceEndpoint> next() {
-        // A feed keeps its list object until the content changes.
-        delivering = !closed && latest != delivered;
-        delivered = latest;
-        return delivering ? latest : null;
     }
 }

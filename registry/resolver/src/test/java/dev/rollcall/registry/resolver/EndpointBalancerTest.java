@@ -13,6 +13,7 @@ import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -167,8 +168,8 @@ class EndpointBalancerTest {
 
         @Override
         public ServiceEndpoint unwrap() {
-            return ServiceEndpoint.fromJson(
-                    "orders", FakeAgent.endpoint(key(), 8080 + number).put("weight", weight));
+            return new ServiceEndpoint(
+                    "orders", key(), "127.0.0.1", 8080 + number, "passing", "", List.of(), Map.of(), weight);
         }
     }
 

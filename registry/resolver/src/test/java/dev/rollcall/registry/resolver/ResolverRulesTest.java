@@ -18,6 +18,7 @@ class ResolverRulesTest {
             .onlyDependOnClassesThat()
             .resideInAnyPackage(
                     "dev.rollcall.registry..",
+                    "dev.rollcall.client..",
                     "dev.rollcall.net..",
                     "io.vertx.core..",
                     "io.netty..",

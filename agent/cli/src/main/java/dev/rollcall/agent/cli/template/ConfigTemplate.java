@@ -1,5 +1,6 @@
 package dev.rollcall.agent.cli.template;
 
+import dev.rollcall.client.wire.EventStream;
 import dev.rollcall.net.platform.Platform;
 import dev.rollcall.net.text.TextFile;
 import dev.rollcall.registry.model.InvalidServiceException;
@@ -29,7 +30,7 @@ final class ConfigTemplate {
     /** Returns the lists that a template asks for. */
     interface Lists {
         /**
-         * @param service {@link Feed#NAMES} for the names of all services
+         * @param service {@link EventStream#SERVICES} for the names of all services
          * @param resolve whether instances need IP addresses
          * @throws IOException if the template asks for too many
          */
@@ -90,7 +91,7 @@ final class ConfigTemplate {
             if (!arguments.isEmpty()) {
                 throw new TemplateModelException("services() takes no arguments: use service(\"web\") for one");
             }
-            return list(lists, Feed.NAMES, false);
+            return list(lists, EventStream.SERVICES, false);
         };
         LimitedWriter out = new LimitedWriter();
         try {

@@ -1,5 +1,8 @@
 package dev.rollcall.agent.cli.template;
 
+import dev.rollcall.client.wire.EventStream;
+import dev.rollcall.client.wire.JsonMap;
+import dev.rollcall.client.wire.ListFeed;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -13,6 +16,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -26,10 +30,15 @@ public final class Feeds implements AutoCloseable {
 
     private static final Duration LATER_LOOKUP = Duration.ofMillis(500);
 
-    private final List<Agent> agents;
+    /** Longer than the timeouts of the connections, which give a more exact reason. */
+    private static final Duration STREAM_TIMEOUT = Duration.ofMinutes(1);
+
+    private static final Duration MAX_BACKOFF = Duration.ofSeconds(3);
+
+    private final EventStream.Agents agents;
     private final Duration emptyDelay;
     private final Consumer<String> report;
-    private final Map<String, Feed> feeds = new LinkedHashMap<>();
+    private final Map<String, ListFeed<Object>> feeds = new LinkedHashMap<>();
     private final BlockingQueue<Boolean> changes = new ArrayBlockingQueue<>(1);
     private final ResolvedLists resolved;
     private Duration lookupTimeout = FIRST_LOOKUP;
@@ -42,7 +51,8 @@ public final class Feeds implements AutoCloseable {
 
     /** @param agents in the order of preference */
     public Feeds(List<Agent> agents, Duration emptyDelay, Consumer<String> report) {
-        this.agents = agents;
+        this.agents = new EventStream.Agents(
+                agents.stream().map(BlockingSource::new).toList(), STREAM_TIMEOUT, STREAM_TIMEOUT, MAX_BACKOFF);
         this.emptyDelay = emptyDelay;
         this.report = report;
         this.resolved = new ResolvedLists(report, this::wake);
@@ -94,16 +104,19 @@ public final class Feeds implements AutoCloseable {
         return text;
     }
 
-    private Feed start(String service, boolean inFile) {
-        Feed feed = new Feed(service, agents, inFile, emptyDelay, this::wake);
-        feed.start();
+    private ListFeed<Object> start(String service, boolean inFile) {
+        Function<JsonMap, List<Object>> reader = service.equals(EventStream.SERVICES)
+                ? ListFeed.names().andThen(List::<Object>copyOf)
+                : TemplateEndpoints::of;
+        ListFeed<Object> feed = new ListFeed<>(agents, service, reader, inFile, emptyDelay, this::wake);
+        feed.stream().start();
         return feed;
     }
 
     private void retain(Set<String> services) {
         feeds.forEach((service, feed) -> {
             if (!services.contains(service)) {
-                feed.close();
+                feed.stream().close();
             }
         });
         feeds.keySet().retainAll(services);
@@ -116,8 +129,8 @@ public final class Feeds implements AutoCloseable {
         return problem(feeds.values().stream().filter(feed -> feed.get() == null));
     }
 
-    private static @Nullable String problem(Stream<Feed> some) {
-        return some.map(Feed::problem).filter(Objects::nonNull).findFirst().orElse(null);
+    private static @Nullable String problem(Stream<ListFeed<Object>> some) {
+        return some.map(ListFeed::problem).filter(Objects::nonNull).findFirst().orElse(null);
     }
 
     /** Reports the start and the end of an outage. */

@@ -1,9 +1,7 @@
 package dev.rollcall.agent.cli.template;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
@@ -74,36 +72,6 @@ class FeedsTest {
     @Test
     void anEmptyListThatLastsIsUsed() throws Exception {
         assertEquals("none", render(true, NONE));
-    }
-
-    @Test
-    void aLossInTheFirstListOfAStreamWaitsForItsConfirmation() {
-        KnownList list = new KnownList(false, true);
-        assertTrue(list.offer(List.of()));
-        assertNull(list.get());
-        list.offer(List.of("a"));
-
-        list.distrust();
-        list.offerUnreliable(List.of("b"));
-        assertTrue(list.offer(List.of()));
-        list.distrust();
-        list.confirm();
-        assertEquals(List.of("a"), list.get());
-
-        list.offer(List.of("a"));
-        list.offer(List.of());
-        assertEquals(List.of(), list.get());
-    }
-
-    @Test
-    void aMissingServiceIsALoss() {
-        KnownList names = new KnownList(true, false);
-        names.offer(List.of("a", "b"));
-        names.distrust();
-        names.offer(List.of("a"));
-        assertEquals(List.of("a", "b"), names.get());
-        names.confirm();
-        assertEquals(List.of("a"), names.get());
     }
 
     private String render(boolean inFile, String... events) throws Exception {

@@ -1,25 +1,26 @@
-package dev.rollcall.registry.resolver;
+package dev.rollcall.client;
 
+import dev.rollcall.client.wire.Daemons;
 import dev.rollcall.net.file.AtomicFile;
 import dev.rollcall.net.text.Labels;
-import io.vertx.core.Context;
-import io.vertx.core.Future;
-import io.vertx.core.Vertx;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.apiguardian.api.API;
 
 /**
  * Files with the last endpoint list of each service, for a start while no agent responds.
@@ -27,38 +28,44 @@ import org.slf4j.LoggerFactory;
  * <p>A file is written when its list changes, at most once a second, by a worker thread. It is replaced atomically and
  * readable by its owner only. Its modification time is the time until which the list was up to date.
  *
- * <p>Confined to the resolver's context.
+ * <p>Thread-safe.
  */
-final class EndpointCache {
-
-    private static final Logger LOG = LoggerFactory.getLogger(EndpointCache.class);
-
+@API(status = API.Status.INTERNAL)
+public final class EndpointCache {
     private static final String SUFFIX = ".endpoints.json";
     private static final String TEMPORARY_SUFFIX = ".endpoints.tmp";
     private static final long WRITE_DELAY_MS = 1_000;
 
-    private final Vertx vertx;
-    private final Context context;
+    private final ScheduledExecutorService worker = Daemons.pool("rollcall-cache", 1);
+    private final System.Logger log;
+
     private final Path directory;
     private final Duration maxAge;
 
     /** Lists to write; an empty list deletes the file. */
     private final Map<String, EndpointList> unwritten = new HashMap<>();
 
+    /** Confined to the worker. */
     private boolean failing;
 
     /** A list from a file. */
     record Cached(EndpointList list, long ageMs) {}
 
-    EndpointCache(Vertx vertx, Context context, Path directory, Duration maxAge) {
-        this.vertx = vertx;
-        this.context = context;
+    public EndpointCache(Path directory, Duration maxAge, System.Logger log) {
+        this.log = log;
         this.directory = directory;
         this.maxAge = maxAge;
+        deleteExpired();
+    }
+
+    /** Completes, also after an error, when all changed lists are written. */
+    public CompletableFuture<Void> written() {
+        flush();
+        return CompletableFuture.runAsync(() -> {}, worker);
     }
 
     /** Deletes the files of services that were not used for {@code maxAge}. */
-    void deleteExpired() {
+    private void deleteExpired() {
         inWorker(() -> {
             Files.createDirectories(directory);
             try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.endpoints.{json,tmp}")) {
@@ -72,34 +79,38 @@ final class EndpointCache {
     }
 
     /** Reads the list of a service; empty if there is none, or if it is too old or invalid. */
-    Future<Optional<Cached>> load(String service) {
-        return context.executeBlocking(() -> read(service), true);
+    CompletableFuture<Optional<Cached>> load(String service) {
+        return CompletableFuture.supplyAsync(() -> read(service), worker);
     }
 
     /** Writes a list after a delay, in which a newer one replaces it. */
-    void save(String service, EndpointList list) {
+    synchronized void save(String service, EndpointList list) {
         if (unwritten.isEmpty()) {
-            vertx.setTimer(WRITE_DELAY_MS, timer -> flush());
+            var unused = worker.schedule(this::flush, WRITE_DELAY_MS, TimeUnit.MILLISECONDS);
         }
         unwritten.put(service, list);
     }
 
-    /** Writes all changed lists. Completes, also after an error, when they are written. */
-    Future<Void> flush() {
+    private synchronized void flush() {
         Map<String, EndpointList> lists = Map.copyOf(unwritten);
         unwritten.clear();
-        return lists.isEmpty()
-                ? Future.succeededFuture()
-                : inWorker(() -> {
-                    for (Map.Entry<String, EndpointList> list : lists.entrySet()) {
-                        write(list.getKey(), list.getValue());
-                    }
-                });
+        inWorker(() -> {
+            for (Map.Entry<String, EndpointList> list : lists.entrySet()) {
+                write(list.getKey(), list.getValue());
+            }
+        });
     }
 
-    /** Marks the lists of these services as up to date. */
-    void touch(Collection<String> services) {
-        List<Path> files = services.stream().map(this::file).toList();
+    /** Returns how often the owner has to call {@link #touch}. */
+    public long touchPeriodMs() {
+        return Math.max(1, maxAge.toMillis() / 10);
+    }
+
+    /** Marks the lists that are up to date, because a file is written only when its list changes. */
+    public void touch(Stream<FollowedList> lists) {
+        List<Path> files = lists.filter(FollowedList::isLive)
+                .map(list -> file(list.target()))
+                .toList();
         inWorker(() -> {
             FileTime now = FileTime.fromMillis(System.currentTimeMillis());
             for (Path file : files) {
@@ -124,7 +135,7 @@ final class EndpointCache {
         } catch (NoSuchFileException e) {
             return Optional.empty();
         } catch (IOException | RuntimeException e) {
-            LOG.warn("endpoint cache {}: ignored: {}", file, e.toString());
+            log.log(Level.WARNING, "endpoint cache " + file + ": ignored: " + e);
             return Optional.empty();
         }
     }
@@ -140,21 +151,18 @@ final class EndpointCache {
     }
 
     /** Runs a task after all earlier ones. Errors are logged once until a task succeeds again. */
-    private Future<Void> inWorker(FileTask task) {
-        return context.<Void>executeBlocking(
-                        () -> {
-                            task.run();
-                            return null;
-                        },
-                        true)
-                .onSuccess(v -> failing = false)
-                .otherwise(failure -> {
-                    if (!failing) {
-                        LOG.warn("endpoint cache {}: cannot be written: {}", directory, failure.toString());
-                    }
-                    failing = true;
-                    return null;
-                });
+    private void inWorker(FileTask task) {
+        worker.execute(() -> {
+            try {
+                task.run();
+                failing = false;
+            } catch (IOException | RuntimeException e) {
+                if (!failing) {
+                    log.log(Level.WARNING, "endpoint cache " + directory + ": cannot be written: " + e);
+                }
+                failing = true;
+            }
+        });
     }
 
     private interface FileTask {

@@ -1,20 +1,20 @@
-package dev.rollcall.agent.cli.template;
+package dev.rollcall.client.wire;
 
 import java.util.HashSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The list that a template sees, and the rules for replacing it. An outage never changes it. After a restart or a restore, an
+ * The list of a {@link ListFeed}, and the rules for replacing it. An outage never changes it. After a restart or a restore, an
  * agent has a current list before services have registered again, so a loss in the first list of a stream has to last.
  */
-final class KnownList {
+final class KnownList<T> {
     private final boolean ofNames;
     private final boolean inFile;
 
-    private @Nullable List<Object> known;
+    private @Nullable List<T> known;
     /** The last list of this stream, while it waits for {@link #confirm}. */
-    private @Nullable List<Object> doubtful;
+    private @Nullable List<T> doubtful;
 
     private boolean trusted;
 
@@ -29,7 +29,7 @@ final class KnownList {
 
     /** Returns null until there is a list that may be used. */
     @Nullable
-    List<Object> get() {
+    List<T> get() {
         return known;
     }
 
@@ -40,14 +40,14 @@ final class KnownList {
     }
 
     /** Handles a list that is outdated or incomplete. It is only better than no list at all. */
-    void offerUnreliable(List<Object> items) {
+    void offerUnreliable(List<T> items) {
         if (known == null && !inFile && !items.isEmpty()) {
             known = items;
         }
     }
 
     /** Handles a current and complete list. Returns true if it begins a doubt, which {@link #confirm} ends. */
-    boolean offer(List<Object> items) {
+    boolean offer(List<T> items) {
         boolean first = doubtful == null;
         doubtful = items;
         if (trusted || !isLoss(items)) {
@@ -66,7 +66,7 @@ final class KnownList {
         }
     }
 
-    private boolean isLoss(List<Object> items) {
+    private boolean isLoss(List<T> items) {
         if (known == null) {
             return inFile && items.isEmpty();
         }

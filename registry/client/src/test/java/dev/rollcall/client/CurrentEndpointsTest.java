@@ -1,4 +1,4 @@
-package dev.rollcall.registry.resolver;
+package dev.rollcall.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.registry.resolver.CurrentEndpoints.Outcome;
+import dev.rollcall.client.CurrentEndpoints.Outcome;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
@@ -42,7 +42,7 @@ class CurrentEndpointsTest {
     @Test
     void equalListKeepsItsObject() {
         current.offer(list(1, false, "a"), 0);
-        List<ServiceEndpoint> first = current.get();
+        List<Endpoint> first = current.get();
         current.offer(list(2, false, "a"), 0);
         assertSame(first, current.get());
     }
@@ -74,7 +74,7 @@ class CurrentEndpointsTest {
     }
 
     private int size() {
-        List<ServiceEndpoint> endpoints = current.get();
+        List<Endpoint> endpoints = current.get();
         assertNotNull(endpoints);
         return endpoints.size();
     }
@@ -86,7 +86,7 @@ class CurrentEndpointsTest {
     private static EndpointList list(long index, boolean stale, String... ids) {
         JsonArray endpoints = new JsonArray();
         for (String id : ids) {
-            endpoints.add(FakeAgent.endpoint(id, 80));
+            endpoints.add(JsonObject.of("id", id, "address", "127.0.0.1", "port", 80));
         }
         JsonObject json = new JsonObject().put("index", index).put("endpoints", endpoints);
         return EndpointList.parse("orders", (stale ? json.put("stale", true).put("age", 60) : json).encode());

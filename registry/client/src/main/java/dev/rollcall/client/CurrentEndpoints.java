@@ -1,4 +1,4 @@
-package dev.rollcall.registry.resolver;
+package dev.rollcall.client;
 
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -25,8 +25,7 @@ final class CurrentEndpoints {
      * @param live whether the list is kept up to date
      * @param asOfNanos if it is not, the time until which it was
      */
-    private record State(
-            @Nullable List<ServiceEndpoint> endpoints, long index, boolean cached, boolean live, long asOfNanos) {
+    private record State(@Nullable List<Endpoint> endpoints, long index, boolean cached, boolean live, long asOfNanos) {
 
         State at(boolean nowLive, long nanos) {
             return new State(endpoints, index, cached, nowLive, nanos);
@@ -43,7 +42,7 @@ final class CurrentEndpoints {
 
     /** Returns the list, which is the same object until its content changes; null if there is none. */
     @Nullable
-    List<ServiceEndpoint> get() {
+    List<Endpoint> get() {
         return state.endpoints;
     }
 
@@ -67,7 +66,7 @@ final class CurrentEndpoints {
 
     /** Handles a list of an agent. */
     Outcome offer(EndpointList received, long nowNanos) {
-        List<ServiceEndpoint> known = state.endpoints;
+        List<Endpoint> known = state.endpoints;
         if (known != null && !known.isEmpty()) {
             if (received.stale() && (received.isEmpty() || received.index() < state.index)) {
                 return Outcome.KEPT;
@@ -87,7 +86,7 @@ final class CurrentEndpoints {
 
     /** Uses the list of an earlier process unless there are endpoints or a list that is up to date. */
     boolean useCached(EndpointList cached, long ageMs, long nowNanos) {
-        List<ServiceEndpoint> known = state.endpoints;
+        List<Endpoint> known = state.endpoints;
         if (state.live || (known != null && !known.isEmpty())) {
             return false;
         }
@@ -97,9 +96,9 @@ final class CurrentEndpoints {
 
     private void replace(EndpointList received, long nowNanos) {
         streamHadEndpoints |= !received.isEmpty();
-        List<ServiceEndpoint> known = state.endpoints;
+        List<Endpoint> known = state.endpoints;
         // Keep the object if the content is equal, so that load balancers keep their position.
-        List<ServiceEndpoint> next = received.endpoints().equals(known) ? known : received.endpoints();
+        List<Endpoint> next = received.endpoints().equals(known) ? known : received.endpoints();
         state = new State(next, received.index(), false, !received.stale(), nowNanos - nanos(received.ageMs()));
     }
 

@@ -1,0 +1,35 @@
+package dev.rollcall.client;
+
+import dev.rollcall.registry.balance.TrafficShares;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongToIntFunction;
+
+/**
+ * Picks from one list by smooth weighted round robin. Picks stay in the caller's zone while its endpoints have at least half of the
+ * average weight of the other zones. Thread-safe.
+ */
+public final class EndpointPicker {
+    private final List<Endpoint> endpoints;
+    private final LongToIntFunction rotation;
+
+    /** Begins at random, so that not all callers begin with the same endpoint. */
+    private final AtomicLong picks = new AtomicLong(ThreadLocalRandom.current().nextInt(1 << 20));
+
+    /**
+     * @param zone zone of the caller; empty for no preference
+     * @throws IllegalArgumentException if the list is empty
+     */
+    public EndpointPicker(List<Endpoint> endpoints, String zone) {
+        this.endpoints = List.copyOf(endpoints);
+        List<String> zones = endpoints.stream().map(Endpoint::zone).toList();
+        long[] weights = endpoints.stream().mapToLong(Endpoint::weight).toArray();
+        this.rotation = TrafficShares.rotation(TrafficShares.of(zone, zones, weights));
+    }
+
+    /** Returns the endpoint for the next request. */
+    public Endpoint next() {
+        return endpoints.get(rotation.applyAsInt(picks.getAndIncrement()));
+    }
+}

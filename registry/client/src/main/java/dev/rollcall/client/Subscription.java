@@ -1,0 +1,66 @@
+package dev.rollcall.client;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
+/** Follows the endpoints of one target until {@link #close}: see {@link Rollcall#subscribe}. Thread-safe. */
+public final class Subscription implements AutoCloseable {
+    private final TargetFeed feed;
+    private final String zone;
+    private final Runnable onClosed;
+    private volatile @Nullable Rotation rotation;
+    private volatile boolean closed;
+
+    private record Rotation(List<Endpoint> list, EndpointPicker picker) {}
+
+    Subscription(TargetFeed feed, String zone, Runnable onClosed) {
+        this.feed = feed;
+        this.zone = zone;
+        this.onClosed = onClosed;
+    }
+
+    /**
+     * Returns the current endpoints, possibly none. Blocks until the first list has arrived.
+     *
+     * @throws NoEndpointsException if no list arrives within {@link RollcallBuilder#firstListTimeout}, or after {@link #close}
+     */
+    public List<Endpoint> endpoints() {
+        try {
+            return endpointsAsync().join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof NoEndpointsException none ? none : e;
+        }
+    }
+
+    /** Like {@link #endpoints}, but does not block. */
+    public CompletableFuture<List<Endpoint>> endpointsAsync() {
+        return closed ? CompletableFuture.failedFuture(feed.closedException()) : feed.endpoints();
+    }
+
+    /**
+     * Returns the endpoint for the next request, {@linkplain EndpointPicker by weight and zone}. Blocks like {@link #endpoints}.
+     *
+     * @throws NoEndpointsException if there is none
+     */
+    public Endpoint pick() {
+        List<Endpoint> list = endpoints();
+        if (list.isEmpty()) {
+            throw new NoEndpointsException(feed.list.target(), "service " + feed.list.target() + " has no endpoints");
+        }
+        Rotation current = rotation;
+        if (current == null || current.list != list) {
+            current = new Rotation(list, new EndpointPicker(list, zone));
+            rotation = current;
+        }
+        return current.picker.next();
+    }
+
+    /** Ends the subscription. Does not wait for a callback that is in progress, and may be called from it. */
+    @Override
+    public void close() {
+        closed = true;
+        onClosed.run();
+    }
+}

@@ -1,0 +1,197 @@
+package dev.rollcall.client.wire;
+
+import dev.rollcall.net.Backoff;
+import dev.rollcall.net.text.EventStreamParser;
+import dev.rollcall.net.text.Labels;
+import dev.rollcall.net.text.PlainText;
+import dev.rollcall.net.text.TargetText;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the event stream of one target open. After a failure it asks the next agent, with backoff; it stays with one that works.
+ *
+ * <p>Thread-safe. The state and the listener are confined to the loop.
+ */
+public final class EventStream {
+    /** In place of a target, for the list of all services. */
+    public static final String SERVICES = "";
+
+    /** Sufficient for about 50,000 endpoints. */
+    public static final int MAX_EVENT_BYTES = 16 << 20;
+
+    private static final Set<String> LIST_EVENTS = Set.of("endpoints", "services", "message");
+    private static final long FIRST_BACKOFF_MS = 100;
+
+    private final Agents agents;
+    private final String target;
+    private final Listener listener;
+    private final Backoff backoff;
+
+    /** Null between two attempts. */
+    private @Nullable Attempt attempt;
+
+    /** The timeout of the attempt, or the start of the next one. */
+    private @Nullable ScheduledFuture<?> timer;
+
+    /** The transport to one agent. */
+    public interface Source {
+        /** Starts a request without blocking, and returns an action that cancels it. */
+        Runnable open(String path, Sink sink);
+    }
+
+    /** Receives a response, on any thread. */
+    public interface Sink {
+        /** Completes when the next bytes may follow. */
+        CompletableFuture<?> received(byte[] bytes);
+
+        /** The request has failed or the response has ended. The reason is for the user. */
+        void ended(String reason);
+    }
+
+    /** Receives the events. */
+    public interface Listener {
+        /** Handles the JSON of a list. An exception ends the stream; the message of an {@link IOException} is the reason. */
+        void list(String json) throws IOException;
+
+        /** The stream has ended, or could not be opened. */
+        void failed(String reason);
+
+        /** The agent knows no targets, so the text is taken for a registered name. */
+        default void oldAgent() {}
+    }
+
+    /**
+     * What the streams of a process share.
+     *
+     * @param sources in order of preference
+     * @param working index of the agent that has sent the last list, with which a new stream begins
+     */
+    public record Agents(
+            List<? extends Source> sources,
+            Duration firstListTimeout,
+            Duration silenceTimeout,
+            Duration maxBackoff,
+            ScheduledExecutorService loop,
+            AtomicInteger working) {
+        public Agents(List<? extends Source> sources, Duration firstList, Duration silence, Duration maxBackoff) {
+            this(sources, firstList, silence, maxBackoff, Daemons.pool("rollcall-streams", 1), new AtomicInteger());
+        }
+    }
+
+    public EventStream(Agents agents, String target, Listener listener) {
+        long maxBackoffMs = Math.max(2, agents.maxBackoff.toMillis());
+        this.agents = agents;
+        this.target = target;
+        this.listener = listener;
+        this.backoff = new Backoff(Math.min(FIRST_BACKOFF_MS, maxBackoffMs), maxBackoffMs, new Random());
+    }
+
+    public void start() {
+        agents.loop.execute(() -> open(agents.working.get(), target));
+    }
+
+    public void close() {
+        agents.loop.execute(this::cancel);
+    }
+
+    private void open(int agent, String text) {
+        Attempt next = new Attempt(agent, text);
+        attempt = next;
+        after(agents.firstListTimeout.toMillis(), () -> next.fail("the agent has sent no list in time"));
+        next.cancel =
+                agents.sources.get(agent).open(text.equals(SERVICES) ? "/v1/services" : TargetText.path(text), next);
+    }
+
+    private void cancel() {
+        if (attempt != null) {
+            attempt.cancel.run();
+            attempt = null;
+        }
+        cancelTimer();
+    }
+
+    private void after(long delayMs, Runnable task) {
+        cancelTimer();
+        timer = agents.loop.schedule(task, delayMs, TimeUnit.MILLISECONDS);
+    }
+
+    private void cancelTimer() {
+        if (timer != null) {
+            timer.cancel(false);
+        }
+    }
+
+    /** One request. It ignores its response once it is not the current attempt. */
+    private final class Attempt implements Sink {
+        private final int agent;
+        private final String text;
+        private final EventStreamParser parser = new EventStreamParser(MAX_EVENT_BYTES, this::handle);
+        private Runnable cancel = () -> {};
+        private boolean hasList;
+
+        Attempt(int agent, String text) {
+            this.agent = agent;
+            this.text = text;
+        }
+
+        @Override
+        public CompletableFuture<?> received(byte[] bytes) {
+            return CompletableFuture.runAsync(() -> parse(bytes), agents.loop);
+        }
+
+        @Override
+        public void ended(String reason) {
+            agents.loop.execute(() -> fail(reason));
+        }
+
+        private void parse(byte[] bytes) {
+            try {
+                parser.feed(bytes);
+            } catch (RuntimeException e) {
+                fail("the agent sent an invalid list: " + PlainText.escape(e.toString()));
+            }
+            if (attempt == this && hasList) {
+                after(agents.silenceTimeout.toMillis(), () -> fail("the agent has sent no data in time"));
+            }
+        }
+
+        private void handle(String event, String data) {
+            if (event.equals(EventStreamParser.HEARTBEAT) && !hasList) {
+                fail("the agent has no list yet: it has no contact with the quorum");
+            } else if (attempt == this && LIST_EVENTS.contains(event)) {
+                try {
+                    listener.list(data);
+                    hasList = true;
+                    backoff.reset();
+                    agents.working.set(agent);
+                } catch (IOException unusable) {
+                    fail(String.valueOf(unusable.getMessage()));
+                }
+            }
+        }
+
+        private void fail(String reason) {
+            if (attempt != this) {
+                return;
+            }
+            cancel();
+            if (TargetText.needsLabel(reason) && TargetText.maySelect(text)) {
+                open(agent, Labels.of(text));
+                listener.oldAgent();
+            } else {
+                after(backoff.nextDelayMs(), () -> open((agent + 1) % agents.sources.size(), target));
+                listener.failed(reason);
+            }
+        }
+    }
+}
