@@ -23,7 +23,7 @@ import dev.rollcall.storage.sqlite.SnapshotCounts;
 import java.util.Locale;
 import java.util.function.BooleanSupplier;
 
-/** Registers metrics for the current use of every limit in {@code docs/limits.md}. */
+/** Registers metrics for the current use of the limits in {@code docs/limits.md} and each {@code LIMITS.md}. */
 final class LimitMetrics {
     private final Metrics metrics;
 

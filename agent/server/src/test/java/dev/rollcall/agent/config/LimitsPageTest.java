@@ -16,14 +16,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the flags and tests named in {@code docs/limits.md} exist. {@code LimitsPageIT} checks the metrics. */
+/** Checks that the flags and tests named in the pages of limits exist. {@code LimitsPageIT} checks the metrics. */
 class LimitsPageTest {
     private static final Path ROOT = Path.of("..", "..").toAbsolutePath().normalize();
 
-    private final String page = read(ROOT.resolve("docs/limits.md"));
+    private static final Pattern LINKED_PAGE = Pattern.compile("\\(([./a-z]+/LIMITS\\.md)\\)");
 
     @Test
-    void namedFlagsExist() {
+    void namedFlagsExist() throws IOException {
         Set<String> known = Arrays.stream(Flag.values()).map(Flag::flag).collect(Collectors.toSet());
         Set<String> named = named("`--([a-z-]+)`");
         assertTrue(named.size() > 4, named::toString);
@@ -43,20 +43,13 @@ class LimitsPageTest {
         assertEquals(Set.of(), named);
     }
 
-    private Set<String> named(String pattern) {
-        Set<String> names = new TreeSet<>();
-        Matcher matcher = Pattern.compile(pattern).matcher(page);
-        while (matcher.find()) {
-            names.add(matcher.group(1));
+    private static Set<String> named(String pattern) throws IOException {
+        Path manual = ROOT.resolve("docs/limits.md");
+        StringBuilder pages = new StringBuilder(Files.readString(manual));
+        for (Matcher link = LINKED_PAGE.matcher(pages.toString()); link.find(); ) {
+            pages.append(Files.readString(manual.resolveSibling(link.group(1))));
         }
-        return names;
-    }
-
-    private static String read(Path file) {
-        try {
-            return Files.readString(file);
-        } catch (IOException e) {
-            throw new IllegalStateException("run from the module's directory", e);
-        }
+        Matcher names = Pattern.compile(pattern).matcher(pages);
+        return names.results().map(name -> name.group(1)).collect(Collectors.toCollection(TreeSet::new));
     }
 }

@@ -14,12 +14,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Tests that a running voter has every metric named in {@code docs/limits.md}. */
+/** Tests that a running voter has every metric named in {@code docs/limits.md} and the lists that it links to. */
 class LimitsPageIT {
+    private static final Pattern LINKED_PAGE = Pattern.compile("\\(([./a-z]+/LIMITS\\.md)\\)");
+
     @Test
     void namedMetricsExist() throws Exception {
-        Matcher names = Pattern.compile("`((?:rollcall|etcd)_[a-z_]+)`")
-                .matcher(Files.readString(Path.of("../../docs/limits.md")));
+        Path manual = Path.of("../../docs/limits.md");
+        StringBuilder pages = new StringBuilder(Files.readString(manual));
+        for (Matcher link = LINKED_PAGE.matcher(pages.toString()); link.find(); ) {
+            pages.append(Files.readString(manual.resolveSibling(link.group(1))));
+        }
+        Matcher names = Pattern.compile("`((?:rollcall|etcd)_[a-z_]+)`").matcher(pages);
         Set<String> missing = new TreeSet<>();
         while (names.find()) {
             missing.add(names.group(1));
