@@ -718,6 +718,69 @@
       </modules>
     </profile>
     <profile>
+      <!-- The build of the script "rollcall": no checks and no deprecated messages. It needs -Dmaven.test.skip=true. -->
+      <id>quick</id>
+      <build>
+        <!-- Other builds must not take these unchecked classes and incomplete jars for their own. -->
+        <directory>${project.basedir}/target/quick</directory>
+        <!-- Maven downloads and loads a plugin that is only skipped, but not one that has no phase. -->
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <proc>none</proc>
+              <showWarnings>false</showWarnings>
+              <compilerArgs combine.self="override">
+                <arg>-XDstringConcat=inline</arg>
+              </compilerArgs>
+              <annotationProcessorPaths combine.self="override" />
+            </configuration>
+            <executions>
+              <execution>
+                <id>default-testCompile</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-test</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>build-rules</id>
+                <phase>none</phase>
+              </execution>
+              <execution>
+                <id>module-dependencies</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>print-seed</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- The release archive, the Debian package and the container image, in deploy/target. -->
       <id>dist</id>
       <modules>

@@ -57,37 +57,6 @@
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
-    <dependency>
-      <!-- Only tests run the APIs on the services of a member. -->
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-member</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.etcd</groupId>
-      <artifactId>jetcd-core</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>ch.qos.logback</groupId>
-      <artifactId>logback-classic</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit-junit5</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.awaitility</groupId>
-      <artifactId>awaitility</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <build>
@@ -138,7 +107,7 @@
 
   <profiles>
     <profile>
-      <!-- A build without tests, such as the one of the script "rollcall", creates no test-jar. -->
+      <!-- A build without tests, such as the one of the script "rollcall", neither creates nor downloads these. -->
       <id>test-fixtures</id>
       <activation>
         <property>
@@ -146,6 +115,37 @@
         </property>
       </activation>
       <dependencies>
+        <dependency>
+          <!-- Only tests run the APIs on the services of a member. -->
+          <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-agent-member</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.etcd</groupId>
+          <artifactId>jetcd-core</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>ch.qos.logback</groupId>
+          <artifactId>logback-classic</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.junit.jupiter</groupId>
+          <artifactId>junit-jupiter</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>com.tngtech.archunit</groupId>
+          <artifactId>archunit-junit5</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.awaitility</groupId>
+          <artifactId>awaitility</artifactId>
+          <scope>test</scope>
+        </dependency>
         <dependency>
           <groupId>dev.rollcall</groupId>
           <artifactId>rollcall-net</artifactId>

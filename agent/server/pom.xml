@@ -13,6 +13,8 @@
   <properties>
     <!-- An installation: the launcher, the runnable jar and its libraries. -->
     <distribution.directory>${project.basedir}/../target</distribution.directory>
+    <!-- Agents may be running from the installation, so its files are prepared here. -->
+    <staging.directory>${project.build.directory}/staging</staging.directory>
   </properties>
 
   <dependencies>
@@ -151,31 +153,6 @@
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
-    <dependency>
-      <groupId>io.vertx</groupId>
-      <artifactId>vertx-junit5</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.etcd</groupId>
-      <artifactId>jetcd-core</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit-junit5</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.awaitility</groupId>
-      <artifactId>awaitility</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <build>
@@ -257,34 +234,12 @@
             </goals>
             <phase>package</phase>
             <configuration>
-              <outputDirectory>${distribution.directory}</outputDirectory>
+              <outputDirectory>${staging.directory}</outputDirectory>
               <resources>
                 <resource>
                   <directory>src/main/scripts</directory>
                 </resource>
               </resources>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <!-- Removes the jars of an earlier build, which may have other versions. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-clean-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>empty-lib</id>
-            <goals>
-              <goal>clean</goal>
-            </goals>
-            <phase>prepare-package</phase>
-            <configuration>
-              <excludeDefaultDirectories>true</excludeDefaultDirectories>
-              <filesets>
-                <fileset>
-                  <directory>${distribution.directory}/lib</directory>
-                </fileset>
-              </filesets>
             </configuration>
           </execution>
         </executions>
@@ -300,7 +255,7 @@
             </goals>
             <phase>package</phase>
             <configuration>
-              <outputDirectory>${distribution.directory}/lib</outputDirectory>
+              <outputDirectory>${staging.directory}/lib</outputDirectory>
               <includeScope>runtime</includeScope>
               <excludeGroupIds>org.bouncycastle</excludeGroupIds>
             </configuration>
@@ -312,18 +267,35 @@
             </goals>
             <phase>package</phase>
             <configuration>
-              <outputDirectory>${distribution.directory}/lib</outputDirectory>
+              <outputDirectory>${staging.directory}/lib</outputDirectory>
               <includeGroupIds>com.hazelcast</includeGroupIds>
             </configuration>
           </execution>
         </executions>
       </plugin>
       <plugin>
-        <!-- Copies BouncyCastle without signatures: AppCDS archives no classes of signed jars, and verifying them takes 0.4 s. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
           <execution>
+            <id>prepare-installation</id>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <phase>prepare-package</phase>
+            <configuration>
+              <target>
+                <delete dir="${staging.directory}" />
+                <!-- Maven writes into an existing jar. It gets a copy, and running agents keep the file that they have opened. -->
+                <copy todir="${staging.directory}" preservelastmodified="true">
+                  <fileset dir="${distribution.directory}" includes="rollcall.jar" erroronmissingdir="false" />
+                </copy>
+                <move file="${staging.directory}/rollcall.jar" todir="${distribution.directory}" failonerror="false" quiet="true" />
+              </target>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- Copies BouncyCastle without signatures: AppCDS archives no classes of signed jars, and verifying them takes 0.4 s. -->
             <id>unsigned-lib</id>
             <goals>
               <goal>run</goal>
@@ -335,7 +307,7 @@
                   <attribute name="artifact" />
                   <sequential>
                     <basename property="@{artifact}.name" file="${org.bouncycastle:@{artifact}:jar}" />
-                    <jar destfile="${distribution.directory}/lib/${@{artifact}.name}" modificationtime="0">
+                    <jar destfile="${staging.directory}/lib/${@{artifact}.name}" modificationtime="0">
                       <zipfileset src="${org.bouncycastle:@{artifact}:jar}" excludes="META-INF/MANIFEST.MF,META-INF/*.SF,META-INF/*.DSA,META-INF/*.RSA" />
                       <manifest>
                         <attribute name="Multi-Release" value="true" />
@@ -347,10 +319,37 @@
                 <copy-unsigned artifact="bcpkix-jdk18on" />
                 <copy-unsigned artifact="bcutil-jdk18on" />
                 <!-- The driver loads these directly, instead of unpacking its copy at each start. -->
-                <unzip src="${org.xerial:sqlite-jdbc:jar}" dest="${distribution.directory}/lib/sqlite">
+                <unzip src="${org.xerial:sqlite-jdbc:jar}" dest="${staging.directory}/lib/sqlite">
                   <patternset includes="org/sqlite/native/Linux/x86_64/*,org/sqlite/native/Linux/aarch64/*" />
                   <globmapper from="org/sqlite/native/Linux/*" to="*" />
                 </unzip>
+              </target>
+            </configuration>
+          </execution>
+          <execution>
+            <id>update-installation</id>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <phase>package</phase>
+            <configuration>
+              <target>
+                <!-- Removes the jars of an earlier build, which may have other versions. -->
+                <delete>
+                  <fileset dir="${distribution.directory}" includes="lib/**">
+                    <present present="srconly" targetdir="${staging.directory}" />
+                  </fileset>
+                </delete>
+                <!-- Renames only the changed files, so AppCDS archives stay valid if there are none. -->
+                <move todir="${distribution.directory}" includeemptydirs="false">
+                  <fileset dir="${staging.directory}">
+                    <different targetdir="${distribution.directory}" />
+                  </fileset>
+                </move>
+                <chmod file="${distribution.directory}/rollcall" perm="+x" />
+                <delete dir="${staging.directory}" />
+                <!-- The script "rollcall" builds if a source is newer than this file. -->
+                <touch file="${distribution.directory}/.built" verbose="false" />
               </target>
             </configuration>
           </execution>
@@ -361,7 +360,7 @@
 
   <profiles>
     <profile>
-      <!-- A build without tests, such as the one of the script "rollcall", creates no test-jar. -->
+      <!-- A build without tests, such as the one of the script "rollcall", neither creates nor downloads these. -->
       <id>test-fixtures</id>
       <activation>
         <property>
@@ -369,6 +368,31 @@
         </property>
       </activation>
       <dependencies>
+        <dependency>
+          <groupId>io.vertx</groupId>
+          <artifactId>vertx-junit5</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.etcd</groupId>
+          <artifactId>jetcd-core</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.junit.jupiter</groupId>
+          <artifactId>junit-jupiter</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>com.tngtech.archunit</groupId>
+          <artifactId>archunit-junit5</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.awaitility</groupId>
+          <artifactId>awaitility</artifactId>
+          <scope>test</scope>
+        </dependency>
         <dependency>
           <groupId>dev.rollcall</groupId>
           <artifactId>rollcall-registry-core</artifactId>
