@@ -2,6 +2,8 @@
 #
 # shellcheck shell=sh disable=SC2154
 
+agent_pid= # set only in the background job
+
 # archive_kind ROLE FLAG...: the role, or tls if the agent may use TLS. Each class of an archive needs memory, even if it is not used.
 archive_kind() {
     case "$* $(env | grep '^\(ROLLCALL\|ETCD\)_')" in
@@ -23,7 +25,7 @@ archive_of() {
 }
 
 is_current() {
-    [ -e "$1" ] && [ -z "$(find "$home/rollcall.jar" "$home/lib/" -newer "$1")" ]
+    [ -e "$1" ] && [ -z "$(find "$home/rollcall.jar" "$home/lib/" "$home/bench/rollcall-bench.jar" -newer "$1" 2>/dev/null)" ]
 }
 
 # Prints the archive of an agent that has most of the classes of a command, if there is one.
@@ -44,16 +46,28 @@ create_all_archives() {
     done
 }
 
-# can_start FLAG...: whether an archive can be written, and the flags are valid. Otherwise the agent reports the error at once.
-can_start() {
-    [ -w "$home" ] || return
-    # shellcheck disable=SC2046 # one word for each variable
-    for word in "$@" $(env | grep '^\(ROLLCALL\|ETCD\)_'); do
-        [ ! -p "${word#*=}" ] || return 0 # only the agent may read a pipe
-    done
-    JAVA_TOOL_OPTIONS='' JDK_JAVA_OPTIONS='' _JAVA_OPTIONS='' "$java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx128m \
-        -Drollcall.checkOnly=true -jar "$home/rollcall.jar" "$@" </dev/null >/dev/null 2>&1
-    [ $? = 3 ] # Main.VALID
+# start_archive_job KIND: creates the archive for later starts, beside the agent that this process becomes. The job holds none of
+# the agent's streams open. It is no child of the agent, which would never reap it.
+start_archive_job() (
+    # shellcheck disable=SC2016,SC2046 # the new shell expands these; the image has no nice
+    $(! command -v nice >/dev/null || echo nice) /bin/sh -c 'home=$1 java=$2; . "$home/lib/appcds.sh"; archive_job "$3" "$4"' \
+        rollcall-archive "$home" "$java" "$1" $$ </dev/null >/dev/null 2>&1 3>&- 4>&- 5>&- 6>&- 7>&- 8>&- 9>&- &
+)
+
+# archive_job KIND PID
+archive_job() {
+    agent_pid=$2
+    echo 1000 >/proc/self/oom_score_adj # if memory runs out, the kernel kills the training first
+    for _ in 1 2 3; do pause_job; done  # the agent starts first, or rejects its flags
+    exec 9<"$home"
+    while flock -n 9; [ $? = 1 ]; do pause_job; done # one training at a time, where flock exists
+    is_current "$(archive_of "$1")" || create_archive "$1"
+}
+
+# Waits for a second, and ends the job if its agent has exited.
+pause_job() {
+    sleep 1
+    kill -0 "$agent_pid" || kill -TERM $$
 }
 
 # create_archive KIND: starts an agent, which exits as soon as it is ready, and archives the classes that it has loaded.
@@ -63,11 +77,15 @@ create_archive() {
     scratch=$(mktemp -d "$home/archive.XXXXXX" 2>/dev/null) || return 0
     trap '{ kill -KILL ${!:-}; wait; } 2>/dev/null || true; remove_scratch; exit 143' HUP INT TERM
     echo "rollcall: preparing for faster starts ($1), once; this takes up to a minute" >&2 || true
+    touch "$scratch/began"
     dump_archive "$1" || rm -f "$scratch/classes.jsa"
-    touch "$scratch/classes.jsa" # after a failure, an empty file prevents an attempt at each start
-    sync "$scratch/classes.jsa"  # the JVM does not verify an archive, so it must not be incomplete after a power failure
-    rm -f "$home/rollcall-$1"-*.jsa
-    mv "$scratch/classes.jsa" "$(archive_of "$1")"
+    # After a failure, an empty file prevents an attempt at each start. The job leaves none: it may only have lacked CPU time.
+    if [ -e "$scratch/classes.jsa" ] || [ -z "$agent_pid" ]; then
+        touch -r "$scratch/began" "$scratch/classes.jsa" # a build during the training makes the archive out of date
+        sync "$scratch/classes.jsa" # the JVM does not verify an archive, so it must not be incomplete after a power failure
+        rm -f "$home/rollcall-$1"-*.jsa
+        mv "$scratch/classes.jsa" "$(archive_of "$1")"
+    fi
     remove_scratch
     trap - HUP INT TERM
 }
@@ -92,8 +110,13 @@ train() {
 
 # Runs in the background, because the shell handles no signal during a foreground command.
 run_java() {
-    JAVA_TOOL_OPTIONS='' JDK_JAVA_OPTIONS='' _JAVA_OPTIONS='' "$java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xms16m -Xmx64m \
-        -cp "$home/rollcall.jar" "$@" >"$scratch/log" 2>&1 &
+    (
+        # A training must not take the settings of the real agent, or report to its systemd.
+        # shellcheck disable=SC2046 # one word for each variable
+        unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS NOTIFY_SOCKET $(env | grep -o '^\(ROLLCALL\|ETCD\)_[A-Z0-9_]*')
+        exec "$java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xms16m -Xmx64m -cp "$home/rollcall.jar" "$@"
+    ) >"$scratch/log" 2>&1 &
+    while [ -n "$agent_pid" ] && kill -0 $!; do pause_job; done
     wait $!
 }
 

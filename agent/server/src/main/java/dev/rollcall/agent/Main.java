@@ -27,12 +27,6 @@ public final class Main {
     /** Exit code for invalid arguments. */
     static final int USAGE = 2;
 
-    /** Set by the launcher, which checks the flags before it spends time on an archive. */
-    private static final String CHECK_ONLY = "rollcall.checkOnly";
-
-    /** Exit code of that check if an agent would start. */
-    private static final int VALID = 3;
-
     private static final String NETTY_JFR = "io.netty.jfr.enabled";
 
     /** Clients could otherwise make a server repeat the expensive part of the handshake on one connection of TLS 1.2. */
@@ -53,8 +47,7 @@ public final class Main {
     }
 
     public static void main(String[] args) {
-        ToIntFunction<AgentConfig> agent = Boolean.getBoolean(CHECK_ONLY) ? config -> VALID : Main::runAgent;
-        int exit = new Main(System.getenv(), System.out, System.err, agent).run(List.of(args));
+        int exit = new Main(System.getenv(), System.out, System.err, Main::runAgent).run(List.of(args));
         System.out.flush();
         System.exit(exit);
     }

@@ -29,7 +29,7 @@ class HelpTest {
 
     @Test
     void helpFitsScreenAndListsEveryCommand() {
-        System.setProperty("rollcall.scripts", "archive,demo");
+        System.setProperty("rollcall.scripts", "archive,bench,demo");
         List<String> lines = run("--help").lines().toList();
         assertTrue(lines.size() < 24, lines.size() + " lines leave none for the prompt");
         lines.forEach(line -> assertTrue(line.length() <= 80, line));
@@ -38,8 +38,8 @@ class HelpTest {
                 .flatMap(line -> Stream.of(line.substring(22).split(", ", -1)))
                 .collect(Collectors.toSet());
         assertEquals(commands(), listed);
-        assertTrue(listed.containsAll(List.of("history", "agent", "archive", "demo")), listed::toString);
-        assertTrue(lines.contains("  Other               demo"), "a command lacks a group in Overview");
+        assertTrue(listed.containsAll(List.of("history", "agent", "archive", "bench", "demo")), listed::toString);
+        assertTrue(lines.contains("  Other               bench, demo"), "a command lacks a group in Overview");
     }
 
     @Test

@@ -12,12 +12,17 @@ import picocli.CommandLine.Model.OptionSpec;
 
 /** Completes and reads picocli's model of the commands. */
 public final class CommandTree {
-    /** The launcher scripts list the commands that they run themselves in this property. */
+    /** The launcher scripts list the commands that they run themselves, or build on demand, in this property. */
     private static final String SCRIPTS = "rollcall.scripts";
 
     private static final List<CommandHelp> OF_SCRIPTS = List.of(
             new CommandHelp(
                     "archive", "", List.of("Creates the AppCDS archives, with which agents start faster."), List.of()),
+            new CommandHelp(
+                    "bench",
+                    "COMMAND",
+                    List.of("Loads a server of the etcd v3 API and measures it.", "See rollcall bench --help."),
+                    List.of()),
             new CommandHelp(
                     "demo",
                     "[OPTIONS]",
@@ -32,7 +37,10 @@ public final class CommandTree {
     public static void addOthers(CommandLine root, List<CommandHelp> others) {
         List<String> scripts = List.of(System.getProperty(SCRIPTS, "").split(",", -1));
         List<CommandHelp> all = new ArrayList<>(others);
-        OF_SCRIPTS.stream().filter(script -> scripts.contains(script.name())).forEach(all::add);
+        OF_SCRIPTS.stream()
+                .filter(script -> scripts.contains(script.name()))
+                .filter(script -> !root.getSubcommands().containsKey(script.name()))
+                .forEach(all::add);
         for (CommandHelp command : all) {
             List<String> words = List.of(command.name().split(" ", -1));
             CommandSpec parent = find(root, words.subList(0, words.size() - 1)).getCommandSpec();

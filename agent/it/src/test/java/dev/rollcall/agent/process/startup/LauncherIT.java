@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -36,19 +37,19 @@ class LauncherIT {
     }
 
     @Test
-    void firstStartCreatesArchive() throws Exception {
-        Path loaded = home.resolve("loaded");
-        String log = voterUntilReady("-Xlog:class+load:file=" + loaded);
+    void firstAgentCreatesArchiveForTheNext() throws Exception {
+        String first = voterUntil(
+                "", () -> archives().stream().anyMatch(file -> file.toString().endsWith(".jsa")));
+        assertTrue(first.lines().noneMatch(line -> line.startsWith("rollcall:")), first);
 
-        assertTrue(log.contains("preparing for faster starts"), log);
+        Path loaded = home.resolve("loaded");
+        String again = voterUntilReady("-Xlog:class+load:file=" + loaded);
         assertEquals(1, archives().size());
         assertTrue(
                 Files.readAllLines(loaded).stream()
                         .anyMatch(line ->
                                 line.contains("dev.rollcall.agent.Agent ") && line.contains("shared objects file")),
                 "the agent's classes are loaded from the archive");
-
-        String again = voterUntilReady("");
         assertTrue(again.lines().allMatch(line -> line.contains("INFO")), again);
     }
 
@@ -112,10 +113,15 @@ class LauncherIT {
     @Test
     void wrongFlagCreatesNoArchive() throws Exception {
         assertEquals(2, run(List.of("--nmae=n1"), ""));
+        Await.until("all processes have exited", () -> copy.processes().isEmpty());
         assertEquals(List.of(), archives());
     }
 
     private String voterUntilReady(String javaOptions) throws Exception {
+        return voterUntil(javaOptions, () -> true);
+    }
+
+    private String voterUntil(String javaOptions, Callable<Boolean> done) throws Exception {
         List<Integer> ports = TestCluster.ports(2);
         String client = "http://127.0.0.1:" + ports.get(0);
         String peer = "http://127.0.0.1:" + ports.get(1);
@@ -133,10 +139,12 @@ class LauncherIT {
                 log);
         try {
             Await.until("the voter is ready", () -> Files.readString(log).contains(READY));
+            Await.until("the voter has run long enough", 300, done);
         } finally {
             voter.destroy();
             assertTrue(voter.waitFor(30, TimeUnit.SECONDS));
         }
+        Await.until("all processes have exited", () -> copy.processes().isEmpty());
         return Files.readString(log);
     }
 

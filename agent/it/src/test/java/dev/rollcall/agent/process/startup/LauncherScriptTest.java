@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.registry.fixture.Await;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -35,7 +36,17 @@ class LauncherScriptTest {
         }
         Path java = Files.writeString(Files.createDirectory(home.resolve("bin")).resolve("java"), """
                 #!/bin/sh
-                case $* in *-Drollcall.checkOnly=true*) exit 2 ;; esac
+                case $* in
+                    *PrintFlagsFinal*) echo "uint64_t MaxRAM = ${JDK_JAVA_OPTIONS#*=} {environment}"; exit ;;
+                    *AppCdsTraining*)
+                        echo "training$ROLLCALL_NAME$NOTIFY_SOCKET" >>"$JAVA_HOME/events"
+                        for directory; do :; done
+                        exec touch "$directory.list" ;;
+                    *-Xshare:dump*) for option; do :; done; echo classes >"${option#*=}"; exit ;;
+                    *--until-archived*)
+                        case $* in *SharedArchiveFile*) ;; *) echo "started without an archive" ;; esac
+                        exec timeout 60 sh -c 'until [ -s "$JAVA_HOME"/*.jsa ]; do sleep 0.1; done' ;;
+                esac
                 echo "$*" "${ROLLCALL_NAME:-}" | sed 's/ -jar .*--end//'
                 """);
         assertTrue(java.toFile().setExecutable(true));
@@ -70,10 +81,30 @@ class LauncherScriptTest {
     }
 
     @Test
-    void wrongFlagsCreateNoArchive() throws Exception {
-        String output = launch("--wrong", Map.of());
-        assertFalse(output.contains("preparing"), output);
-        assertTrue(output.contains("-XX:MaxHeapSize"), "the agent is started, and reports the error");
+    void agentsDoNotWaitAndShareOneTraining() throws Exception {
+        Map<String, String> settings = Map.of("ROLLCALL_NAME", "n1", "NOTIFY_SOCKET", home + "/notify");
+        String twice = "sh \"$0\" --until-archived & sh \"$0\" --until-archived && wait $!";
+        String output = run(settings, "sh", "-c", twice, home + "/rollcall");
+        assertTrue(output.matches("(started without an archive\n)+"), output);
+        Await.until(
+                "the jobs have exited",
+                () -> ProcessHandle.allProcesses()
+                        .noneMatch(process ->
+                                process.info().commandLine().orElse("").contains(home.toString())));
+        assertEquals("training\n", Files.readString(home.resolve("events")));
+        assertTrue(launch("agent", Map.of()).contains("SharedArchiveFile"));
+    }
+
+    @Test
+    void agentWithLittleMemoryGetsAdviceInsteadOfATraining() throws Exception {
+        String output = launch("agent", Map.of("ROLLCALL_JAVA_OPTS", "-XX:MaxRAM=" + (512 << 20)));
+        assertTrue(output.contains("run 'rollcall archive' once"), output);
+        assertFalse(output.contains("SharedArchiveFile"), output);
+    }
+
+    @Test
+    void agentOfABenchmarkWaitsForItsArchive() throws Exception {
+        assertTrue(launch("agent", Map.of("rollcall_measured", "yes")).contains("SharedArchiveFile"));
     }
 
     @Test

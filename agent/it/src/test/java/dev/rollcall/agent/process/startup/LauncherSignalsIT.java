@@ -50,29 +50,39 @@ class LauncherSignalsIT {
     @Test
     @JvmOnly("AppCDS archives")
     void stopsWhileCreatingArchive() throws Exception {
-        assertStops(List.of(), "TERM", 143, "--name=n1");
+        assertStops(List.of(), "TERM", 143);
     }
 
     @Test
     @JvmOnly("AppCDS archives")
     void stopsWhileCreatingArchiveInContainer() throws Exception {
-        assertStops(container(), "TERM", 143, "--name=n1");
+        assertStops(container(), "TERM", 143);
     }
 
     @Test
     @JvmOnly("AppCDS archives")
-    void stopsTrainingStoreOfClientAgent() throws Exception {
-        assertStops(container(), "TERM", 143, "--join=127.0.0.1:1");
+    void trainingAndItsStoreEndWithTheAgent() throws Exception {
+        Process process = copy.start(
+                List.of(),
+                Map.of(),
+                directory.resolve("log"),
+                "--join=127.0.0.1:1",
+                "--data-dir=" + directory.resolve("data"),
+                "--listen-client-urls=http://127.0.0.1:" + TestCluster.ports(1).get(0));
+        launcher = process;
+        awaitTraining("store");
+        process.destroyForcibly();
+
+        Await.until("all processes have exited", () -> copy.processes().isEmpty());
+        assertEquals(List.of(), copy.createdFiles());
     }
 
     /** Sends a signal while the launcher creates an archive. */
-    private void assertStops(List<String> wrapper, String signal, int exitCode, String flag) throws Exception {
+    private void assertStops(List<String> wrapper, String signal, int exitCode) throws Exception {
         Path log = directory.resolve("log");
-        Process process = copy.start(wrapper, Map.of(), log, flag, "--data-dir=" + directory.resolve("data"));
+        Process process = copy.start(wrapper, Map.of(), log, "archive");
         launcher = process;
-        Await.until(
-                "a training agent is running",
-                () -> copy.processes().stream().anyMatch(line -> line.contains("AppCdsTraining " + role(flag))));
+        awaitTraining("voter");
         signal(process, wrapper, signal);
 
         assertTrue(process.waitFor(30, TimeUnit.SECONDS), "the launcher exits");
@@ -86,8 +96,10 @@ class LauncherSignalsIT {
         return CONTAINER;
     }
 
-    private static String role(String flag) {
-        return flag.startsWith("--join") ? "client" : "voter";
+    private void awaitTraining(String role) {
+        Await.until(
+                "a training agent is running",
+                () -> copy.processes().stream().anyMatch(line -> line.contains("AppCdsTraining " + role)));
     }
 
     @Test
