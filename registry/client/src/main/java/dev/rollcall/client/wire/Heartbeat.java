@@ -63,11 +63,12 @@ public final class Heartbeat {
         Requests requests = current.get();
         synchronized (this) {
             try {
-                if (!stopped && registered && !renew(requests)) {
-                    log.accept(Level.WARNING, "the agent has lost " + id + "; registering it again");
-                }
-                if (!stopped && !registered) {
+                if (!stopped && !(registered && renew(requests))) {
+                    boolean lost = wasAccepted();
                     register(requests.register);
+                    if (lost) {
+                        log.accept(Level.WARNING, "the agent had lost " + id + "; registered it again");
+                    }
                     // A registration has no text, and keeps the status of checks that an earlier process has left.
                     renew(requests);
                 }
