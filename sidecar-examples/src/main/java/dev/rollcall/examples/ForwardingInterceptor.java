@@ -30,8 +30,8 @@ import java.util.concurrent.TimeUnit;
  * that was sent without a response may have taken effect. It is retried only if its method is idempotent and it has no
  * body, because the body is not buffered.
  */
-final class ForwardingInterceptor implements ProxyInterceptor {
-
+record ForwardingInterceptor(Vertx vertx, RollcallResolver resolver, boolean retries, GatewayStats stats)
+        implements ProxyInterceptor {
     private static final int MAX_ATTEMPTS = 3;
     private static final long RETRY_DELAY_MS = 20;
     private static final long RESPONSE_TIMEOUT_MS = 30_000;
@@ -41,18 +41,6 @@ final class ForwardingInterceptor implements ProxyInterceptor {
 
     private static final Set<HttpMethod> IDEMPOTENT = Set.of(
             HttpMethod.GET, HttpMethod.HEAD, HttpMethod.OPTIONS, HttpMethod.TRACE, HttpMethod.PUT, HttpMethod.DELETE);
-
-    private final Vertx vertx;
-    private final RollcallResolver resolver;
-    private final boolean retries;
-    private final GatewayStats stats;
-
-    ForwardingInterceptor(Vertx vertx, RollcallResolver resolver, boolean retries, GatewayStats stats) {
-        this.vertx = vertx;
-        this.resolver = resolver;
-        this.retries = retries;
-        this.stats = stats;
-    }
 
     /** Retry state of one request. */
     private static final class Attempts {

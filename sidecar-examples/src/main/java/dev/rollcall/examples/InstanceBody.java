@@ -10,16 +10,7 @@ import org.jspecify.annotations.Nullable;
  * that an HTTP/2 client would consider a truncated response complete. This stream passes the failure to a handler
  * instead.
  */
-final class InstanceBody implements ReadStream<Buffer> {
-
-    private final ReadStream<Buffer> source;
-    private final Handler<Throwable> onTruncated;
-
-    InstanceBody(ReadStream<Buffer> source, Handler<Throwable> onTruncated) {
-        this.source = source;
-        this.onTruncated = onTruncated;
-    }
-
+record InstanceBody(ReadStream<Buffer> source, Handler<Throwable> onTruncated) implements ReadStream<Buffer> {
     /** Replaces the reader's handler, which has nothing left to do after a failure. */
     @Override
     public ReadStream<Buffer> exceptionHandler(@Nullable Handler<Throwable> handler) {

@@ -24,13 +24,7 @@ import java.util.Locale;
 import java.util.function.BooleanSupplier;
 
 /** Registers metrics for the current use of the limits in {@code docs/limits.md} and each {@code LIMITS.md}. */
-final class LimitMetrics {
-    private final Metrics metrics;
-
-    LimitMetrics(Metrics metrics) {
-        this.metrics = metrics;
-    }
-
+record LimitMetrics(Metrics metrics) {
     /** Metrics of the client port. */
     void clients(ClientConnections connections, ClientMemoryLimiter memory) {
         metrics.gauge("rollcall_client_connections", "Open client connections.", connections::open);

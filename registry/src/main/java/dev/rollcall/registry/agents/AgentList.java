@@ -18,19 +18,19 @@ import java.util.function.LongSupplier;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the records of all agents, page by page. Thread-safe. */
+/**
+ * Reads the records of all agents, page by page. Thread-safe.
+ *
+ * @param maxBytes limit of the memory of one list
+ */
 @API(status = API.Status.INTERNAL)
-public final class AgentList {
+public record AgentList(KeyValue store, LongSupplier nowMs, long maxBytes) {
     private static final int ENTRY_BYTES = 220;
     private static final Comparator<Entry> ORDER = Comparator.comparing(
                     (Entry entry) -> entry.agent().id())
             .thenComparing(Entry::claimant)
             .thenComparing(entry -> !entry.alive())
             .thenComparing(entry -> Objects.requireNonNull(entry.agent().started()), Comparator.reverseOrder());
-
-    private final KeyValue store;
-    private final LongSupplier nowMs;
-    private final long maxBytes;
 
     /**
      * An agent, and whether it still renews its lease.
@@ -53,13 +53,6 @@ public final class AgentList {
 
     /** @param incomplete whether agents of the largest users are missing, because the list has reached its limit */
     public record Listing(List<Entry> entries, boolean incomplete) {}
-
-    /** @param maxBytes limit of the memory of one list */
-    public AgentList(KeyValue store, LongSupplier nowMs, long maxBytes) {
-        this.store = store;
-        this.nowMs = nowMs;
-        this.maxBytes = maxBytes;
-    }
 
     /**
      * Returns agents, ordered by id. Of the runs of an agent, only the last one at each address counts, and none that has vanished

@@ -11,16 +11,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the history from the store. Thread-safe. */
-public final class HistoryReader {
+public record HistoryReader(EventLoopExecutor loop, KeyValue store) {
     /** Maximum number of events in one result. */
     public static final int MAX_EVENTS = 1_000;
 
     private static final int PAGE_BLOCKS = 50;
     /** Maximum number of pages read for one result. */
     private static final int MAX_PAGES = 50;
-
-    private final EventLoopExecutor loop;
-    private final KeyValue store;
 
     /**
      * What to read.
@@ -51,11 +48,6 @@ public final class HistoryReader {
      * @param stale whether the store has no quorum, so that the latest events may be missing
      */
     public record Result(List<HistoryEvent> events, long next, boolean stale) {}
-
-    HistoryReader(EventLoopExecutor loop, KeyValue store) {
-        this.loop = loop;
-        this.store = store;
-    }
 
     /** Reads events. Without a quorum, it reads what one member has. */
     public Future<Result> read(Query query) {

@@ -13,16 +13,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Reads all pairs with a prefix in pages, all at the same revision. */
-final class RangeReader {
+record RangeReader(EventLoopExecutor loop, KeyValue store) {
     private static final long CALL_TIMEOUT_MS = 5_000;
-
-    private final EventLoopExecutor loop;
-    private final KeyValue store;
-
-    RangeReader(EventLoopExecutor loop, KeyValue store) {
-        this.loop = loop;
-        this.store = store;
-    }
 
     /**
      * Reads the pairs of a range; its limit is the size of a page. Returns the revision at which they were read.

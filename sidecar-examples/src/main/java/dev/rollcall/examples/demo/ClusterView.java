@@ -14,18 +14,7 @@ import org.jspecify.annotations.Nullable;
  * State of the cluster and the services as reported by the agents. An agent that does not respond never confirms a
  * state.
  */
-final class ClusterView {
-
-    private final DemoCluster cast;
-    private final DemoHttpClient api;
-    private final StepRunner steps;
-
-    ClusterView(DemoCluster cast, DemoHttpClient api, StepRunner steps) {
-        this.cast = cast;
-        this.api = api;
-        this.steps = steps;
-    }
-
+record ClusterView(DemoCluster cast, DemoHttpClient api, StepRunner steps) {
     /** Whether the agent has exactly these endpoints. */
     boolean endpointsAre(Sidecar sidecar, String service, String... instances) {
         return List.of(instances).equals(api.endpoints(sidecar.clientPort(), service));

@@ -8,23 +8,11 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /** The steps of the demo that an operator takes with commands, at an agent that does not own the instance. */
-final class OperatorSteps {
+record OperatorSteps(DemoCluster cast, ClusterView view, StepRunner steps, Terminal screen) {
     private static final Duration COMMAND_LIMIT = Duration.ofSeconds(5);
     private static final Duration LIST_UPDATE_LIMIT = Duration.ofSeconds(1);
     private static final Duration FIRST_CHECK_LIMIT = Duration.ofSeconds(3);
     private static final Duration SAMPLE_LIMIT = Duration.ofSeconds(10);
-
-    private final DemoCluster cast;
-    private final ClusterView view;
-    private final StepRunner steps;
-    private final Terminal screen;
-
-    OperatorSteps(DemoCluster cast, ClusterView view, StepRunner steps, Terminal screen) {
-        this.cast = cast;
-        this.view = view;
-        this.steps = steps;
-        this.screen = screen;
-    }
 
     /** Registers a service that has no agent. */
     void registerExternal(int port) {

@@ -8,16 +8,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The live status table: members, instances and gateway counters, as reported by agents and gateways. */
-final class StatusTable {
-
-    private final DemoCluster cast;
-    private final DemoHttpClient api;
-
-    StatusTable(DemoCluster cast, DemoHttpClient api) {
-        this.cast = cast;
-        this.api = api;
-    }
-
+record StatusTable(DemoCluster cast, DemoHttpClient api) {
     /** Returns the current table. */
     List<String> lines() {
         List<String> lines = new ArrayList<>();

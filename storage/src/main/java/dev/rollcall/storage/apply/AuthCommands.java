@@ -47,7 +47,7 @@ import java.util.List;
  * Applies changes of users, roles and permissions. They create no revision of the store, but one of the auth store. Owned by
  * the apply thread. Source: etcd v3.7, {@code server/auth/store.go}.
  */
-final class AuthCommands {
+record AuthCommands(AuthTable table, PendingBatch pending) {
     private static final String ROOT = AuthState.ROOT;
     private static final Comparator<ByteString> BYTE_ORDER = ByteString.unsignedLexicographicalComparator();
 
@@ -55,14 +55,6 @@ final class AuthCommands {
     private static final int USER_TOKENS_MAX = 1_000;
 
     private static final int TOKENS_MAX = 10_000;
-
-    private final AuthTable table;
-    private final PendingBatch pending;
-
-    AuthCommands(AuthTable table, PendingBatch pending) {
-        this.table = table;
-        this.pending = pending;
-    }
 
     /** Executes a command of the user, which needs the role {@code root} except to log in. */
     MessageLite execute(CommandKind kind, ByteString body, Principal principal, long index)

@@ -19,15 +19,7 @@ import dev.rollcall.storage.member.MemberTable;
 import java.util.List;
 
 /** Applies changes to the member table. They create no revision. Owned by the apply thread. */
-final class MemberCommands {
-    private final MemberTable table;
-    private final PendingBatch pending;
-
-    MemberCommands(MemberTable table, PendingBatch pending) {
-        this.table = table;
-        this.pending = pending;
-    }
-
+record MemberCommands(MemberTable table, PendingBatch pending) {
     void put(MemberRow row) {
         table.put(row);
         pending.member(row);

@@ -7,22 +7,11 @@ import java.util.function.BooleanSupplier;
 /**
  * Handles a full disk for the writer of a file: it rolls back, keeps the unacknowledged data and retries until there is
  * space. Any other error is propagated and ends the writer.
+ *
+ * @param closed whether the writer must end even if the disk is still full
  */
-final class DiskFullRetry {
+record DiskFullRetry(DiskSpace space, BooleanSupplier closed) {
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-
-    private final DiskSpace space;
-    private final BooleanSupplier closed;
-
-    /** @param closed whether the writer must end even if the disk is still full */
-    DiskFullRetry(DiskSpace space, BooleanSupplier closed) {
-        this.space = space;
-        this.closed = closed;
-    }
-
-    DiskSpace space() {
-        return space;
-    }
 
     /**
      * Runs a transaction, and repeats it while the disk is full.

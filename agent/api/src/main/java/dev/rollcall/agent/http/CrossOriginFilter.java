@@ -10,13 +10,7 @@ import io.vertx.ext.web.RoutingContext;
  * Rejects cross-origin requests (CSRF protection). Some requests that change the agent need no body, so browsers send them
  * without a preflight request.
  */
-public final class CrossOriginFilter implements Handler<RoutingContext> {
-    private final ErrorResponse response;
-
-    public CrossOriginFilter(ErrorResponse response) {
-        this.response = response;
-    }
-
+public record CrossOriginFilter(ErrorResponse response) implements Handler<RoutingContext> {
     @Override
     public void handle(RoutingContext context) {
         HttpServerRequest request = context.request();

@@ -10,7 +10,7 @@ import java.util.function.Supplier;
  * gets each result that differs from the last. It polls, because neither a filter over all services nor the output of a check
  * has an event stream.
  */
-final class LiveView {
+record LiveView(PrintWriter out, PrintWriter err, boolean json) {
     private static final Duration INTERVAL = Duration.ofSeconds(1);
     /** The pause is at least this many times as long as the query, so that a large list does not keep the agent busy. */
     private static final int PAUSE_FACTOR = 4;
@@ -22,16 +22,6 @@ final class LiveView {
      * @param warning why the result is unreliable; empty if it is not
      */
     record Frame(String text, String summary, String warning) {}
-
-    private final PrintWriter out;
-    private final PrintWriter err;
-    private final boolean json;
-
-    LiveView(PrintWriter out, PrintWriter err, boolean json) {
-        this.out = out;
-        this.err = err;
-        this.json = json;
-    }
 
     /** Fails if the first query fails. After a later failure, the last result stays, with a warning. */
     void follow(Supplier<Frame> query) {

@@ -19,8 +19,10 @@ import java.util.function.BooleanSupplier;
 /**
  * Reads and writes single Consul keys. Each write reads the state of its key and then changes it in one transaction, on
  * condition that this state is still current; otherwise it starts again.
+ *
+ * @param authentication whether the store checks permissions
  */
-public final class KeyOperations {
+public record KeyOperations(EtcdClient client, BooleanSupplier authentication) {
     /** A write starts again only if another one has changed the lock or the flags of the key, or a compared value. */
     public static final CompareAndRetry RETRY = new CompareAndRetry(50, KeyOperations::contended);
 
@@ -29,16 +31,6 @@ public final class KeyOperations {
 
     /** The parts of a key, without the marker of its lock-delay, which outlasts the key. */
     private static final List<ByteString> PARTS = List.of(StoreKeys.VALUES, StoreKeys.INFO, StoreKeys.LOCKS);
-
-    private final EtcdClient client;
-
-    private final BooleanSupplier authentication;
-
-    /** @param authentication whether the store checks permissions */
-    public KeyOperations(EtcdClient client, BooleanSupplier authentication) {
-        this.client = client;
-        this.authentication = authentication;
-    }
 
     /** @param stale whether the data of any member will do */
     public Future<KeyState> read(ByteString key, boolean stale) {

@@ -22,8 +22,16 @@ import org.jspecify.annotations.Nullable;
  * Creates, renews and ends sessions. A session is a lease that holds the session's record and its locks, so that the store
  * itself releases them. A second lease, which expires later by the lock-delay, holds a marker for each lock that keeps other
  * sessions out meanwhile.
+ *
+ * @param node name of this agent
+ * @param bound renews the sessions that live as long as this agent, and observes health checks
+ * @param creator null unless {@code client} belongs to one request, with the credentials of that request
  */
-public final class Sessions {
+public record Sessions(
+        EtcdClient client,
+        String node,
+        AgentSessions bound,
+        @Nullable Creator creator) {
     /** TTL of the lease of a session that lives as long as its agent: time in which the agent can restart. */
     public static final long AGENT_TTL_SECONDS = 30;
     /** The longest TTL in etcd, for sessions that only end when they are destroyed. */
@@ -34,11 +42,6 @@ public final class Sessions {
      */
     private static final int TTL_FACTOR = 2;
 
-    private final EtcdClient client;
-    private final String node;
-    private final AgentSessions bound;
-    private final @Nullable Creator creator;
-
     /**
      * The credentials of a request.
      *
@@ -46,18 +49,6 @@ public final class Sessions {
      * @param durable whether they last until they are revoked: a certificate or a long-lived token
      */
     public record Creator(Backend backend, boolean durable) {}
-
-    /**
-     * @param node name of this agent
-     * @param bound renews the sessions that live as long as this agent, and observes health checks
-     * @param creator null unless {@code client} belongs to one request, with the credentials of that request
-     */
-    public Sessions(EtcdClient client, String node, AgentSessions bound, @Nullable Creator creator) {
-        this.creator = creator;
-        this.client = client;
-        this.node = node;
-        this.bound = bound;
-    }
 
     /** Creates a session and returns its id. */
     public Future<String> create(JsonObject body, Consumer<String> warnings) {

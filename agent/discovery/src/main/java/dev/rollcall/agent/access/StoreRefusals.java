@@ -22,22 +22,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Counts and logs the calls that the store refuses by itself: those of etcd's API and of Consul's keys. Thread-safe. */
-public final class StoreRefusals {
+public record StoreRefusals(Gate gate, Identities identities, Refusals refusals) {
     /** Prefix of the sessions of Consul's API, whose package depends on this one. */
     private static final String SESSIONS = "consul/sessions/";
 
     /** What the health probes of an agent read. */
     private static final String HEALTH_KEY = "\0";
-
-    private final Gate gate;
-    private final Identities identities;
-    private final Refusals refusals;
-
-    StoreRefusals(Gate gate, Identities identities, Refusals refusals) {
-        this.gate = gate;
-        this.identities = identities;
-        this.refusals = refusals;
-    }
 
     /** Counts and logs a request whose call the store has refused. */
     public void noteFailure(ApiRequest request, @Nullable Throwable cause) {

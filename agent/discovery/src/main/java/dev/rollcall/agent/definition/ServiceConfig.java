@@ -16,17 +16,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Parses an entry of the services file, which is also the body of a registration. Errors name line and column. */
-public final class ServiceConfig {
+public record ServiceConfig(boolean mayReadFiles, Consumer<String> warnings) {
     private static final List<String> SERVICE_KEYS =
             List.of("name", "id", "address", "port", "ports", "zone", "weight", "tags", "meta", "ttl", "checks");
-
-    private final boolean mayReadFiles;
-    private final Consumer<String> warnings;
-
-    private ServiceConfig(boolean mayReadFiles, Consumer<String> warnings) {
-        this.mayReadFiles = mayReadFiles;
-        this.warnings = warnings;
-    }
 
     public static ServiceDefinition ofFile(YamlNode entry, Consumer<String> warnings) throws ConfigException {
         YamlNode.Mapping mapping = entry.asMapping("a service").known(SERVICE_KEYS);

@@ -17,15 +17,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Sets and ends the splits of services. Each change replaces the whole split, and completes when lookups at this agent show it. Thread-safe. */
-public final class Splits {
+public record Splits(EndpointTable table) {
     private static final long CALL_TIMEOUT_MS = 5_000;
     private static final long TABLE_TIMEOUT_MS = 2_000;
-
-    private final EndpointTable table;
-
-    public Splits(EndpointTable table) {
-        this.table = table;
-    }
 
     public Future<ServiceView> read(String service) {
         return table.inspect(service).map(found -> found.view());

@@ -21,18 +21,12 @@ import org.jspecify.annotations.Nullable;
  * DNS over HTTPS (RFC 8484) at {@code /dns-query}. Thread-safe: one object can serve the routers of several event
  * loops.
  */
-public final class DnsHttpRoute {
+public record DnsHttpRoute(DnsService service) {
     private static final String PATH = "/dns-query";
     private static final String MESSAGE = "application/dns-message";
     private static final int INITIAL_RESPONSE_BYTES = 512;
     private static final int BASE64_GROUP = 4;
     private static final int BASE64_GROUP_BYTES = 3;
-
-    private final DnsService service;
-
-    DnsHttpRoute(DnsService service) {
-        this.service = service;
-    }
 
     public void mountOn(Router router) {
         router.get(PATH).method(HttpMethod.HEAD).handler(this::get);

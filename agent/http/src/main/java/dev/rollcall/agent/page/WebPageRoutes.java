@@ -24,8 +24,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Routes of the web page: the static files below {@code /ui/}, which {@code /} leads to. They are read from the class path for each request, because
  * few agents are asked for them and browsers keep them. Everything that the page shows comes from the other APIs.
+ *
+ * @param writes whether the page offers to change keys
  */
-public final class WebPageRoutes {
+public record WebPageRoutes(boolean writes) {
     private static final String PATH = "/ui/";
     /** Has no slash, so that no other directory can be read. */
     private static final Pattern FILE = Pattern.compile("[a-z]+\\.(html|css|js|svg)");
@@ -39,13 +41,6 @@ public final class WebPageRoutes {
     /** The page shows text from services. Even if that became HTML by mistake, no script in it would run. */
     private static final String POLICY =
             "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; object-src 'none'";
-
-    private final boolean writes;
-
-    /** @param writes whether the page offers to change keys */
-    public WebPageRoutes(boolean writes) {
-        this.writes = writes;
-    }
 
     /** Mounts all routes. */
     public void mountOn(Router router) {

@@ -19,20 +19,12 @@ import org.slf4j.LoggerFactory;
  * their parent has exited or if they have left its process group and session. Without {@code /proc}, only descendants
  * whose parents still run are found.
  */
-final class ProcessTree {
+record ProcessTree(Process root, String marker) {
     private static final Logger LOG = LoggerFactory.getLogger(ProcessTree.class);
     private static final String VARIABLE = "ROLLCALL_CHECK_RUN";
     private static final Path PROC = Path.of("/proc");
     private static final int MAX_ROUNDS = 500;
     private static final long QUIET_MS = 10;
-
-    private final Process root;
-    private final String marker;
-
-    private ProcessTree(Process root, String marker) {
-        this.root = root;
-        this.marker = marker;
-    }
 
     /** Starts a process with a closed standard input, and with its error output in its output. */
     static ProcessTree start(List<String> args) throws IOException {
@@ -42,10 +34,6 @@ final class ProcessTree {
                 .redirectInput(ProcessBuilder.Redirect.from(new File("/dev/null")));
         builder.environment().put(VARIABLE, id);
         return new ProcessTree(builder.start(), VARIABLE + "=" + id);
-    }
-
-    Process root() {
-        return root;
     }
 
     /**

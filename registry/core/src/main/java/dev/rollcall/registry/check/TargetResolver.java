@@ -12,16 +12,8 @@ import java.util.concurrent.TimeoutException;
  * Resolves the host names of check targets separately from connecting, because an unavailable name server is not a
  * failure of the service.
  */
-final class TargetResolver {
+record TargetResolver(EventLoopExecutor loop, HostLookup hosts) {
     private static final int MAX_ADDRESSES = 8;
-
-    private final EventLoopExecutor loop;
-    private final HostLookup hosts;
-
-    TargetResolver(EventLoopExecutor loop, HostLookup hosts) {
-        this.loop = loop;
-        this.hosts = hosts;
-    }
 
     /**
      * Returns the addresses of a host. Fails with {@link LocalFailureException} if the lookup failed. Fails with {@link

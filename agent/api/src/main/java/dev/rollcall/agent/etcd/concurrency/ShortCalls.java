@@ -21,16 +21,10 @@ import dev.rollcall.storage.api.UnlockResponse;
 import io.vertx.core.Future;
 
 /** The calls of the Lock and Election services that do not wait for other clients. */
-final class ShortCalls {
+record ShortCalls(CallerStore store) {
     static final String NOT_LEADER = "election: not leader";
     private static final String NO_LEADER = "election: no leader";
     private static final String MISSING_LEADER = "\"leader\" field must be provided";
-
-    private final CallerStore store;
-
-    ShortCalls(CallerStore store) {
-        this.store = store;
-    }
 
     Future<byte[]> call(EtcdMethod method, byte[] message) {
         return switch (method) {

@@ -13,8 +13,11 @@ import java.util.function.Function;
 /**
  * Reads the body of a request. The body handler of Vert.x does not fit: it parses the body as a form if curl declares it
  * as one, which fails for most bodies.
+ *
+ * @param memory holds the body while it is read and processed
+ * @param maxBytes limit of one body
  */
-public final class BodyReader {
+public record BodyReader(BodyMemory memory, int maxBytes) {
     /** A client that sends nothing for this time is refused if other requests wait for memory. */
     private static final long STALL_CHECK_MS = 5_000;
 
@@ -25,18 +28,6 @@ public final class BodyReader {
 
     /** Bodies up to this size count as part of their connection or call, and never wait behind large ones. */
     private static final int SMALL_BYTES = 1 << 10;
-
-    private final BodyMemory memory;
-    private final int maxBytes;
-
-    /**
-     * @param memory holds the body while it is read and processed
-     * @param maxBytes limit of one body
-     */
-    public BodyReader(BodyMemory memory, int maxBytes) {
-        this.memory = memory;
-        this.maxBytes = maxBytes;
-    }
 
     /**
      * Reads the body and passes it to a task. Must be called while the request handler runs, before the body arrives. Fails

@@ -6,13 +6,7 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Unary calls of many clients. */
-public final class UnaryLoad implements Load {
-    private final BiFunction<LoadOptions, Integer, RequestGenerator> requestsOfClient;
-
-    UnaryLoad(BiFunction<LoadOptions, Integer, RequestGenerator> requestsOfClient) {
-        this.requestsOfClient = requestsOfClient;
-    }
-
+public record UnaryLoad(BiFunction<LoadOptions, Integer, RequestGenerator> requestsOfClient) implements Load {
     /** Puts of random keys. */
     public static Load puts() {
         return new UnaryLoad(KeyedRequests::puts);

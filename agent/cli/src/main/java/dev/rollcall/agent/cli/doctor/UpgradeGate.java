@@ -10,21 +10,11 @@ import java.util.List;
 import java.util.Set;
 
 /** Decides whether the next agent of a rolling upgrade may be stopped. */
-public final class UpgradeGate {
+public record UpgradeGate(AgentApi api, List<Endpoint> endpoints, boolean allowDrained) {
     private static final String INSTANCES = "instances";
 
     /** With a problem in one of these checks, another stopped agent can cost the quorum or the last endpoint of a service. */
     private static final Set<String> DECISIVE = Set.of("agents", "leader", "ports", "data", "alarms", INSTANCES);
-
-    private final AgentApi api;
-    private final List<Endpoint> endpoints;
-    private final boolean allowDrained;
-
-    public UpgradeGate(AgentApi api, List<Endpoint> endpoints, boolean allowDrained) {
-        this.api = api;
-        this.endpoints = endpoints;
-        this.allowDrained = allowDrained;
-    }
 
     /** Whether a problem of this check means that the upgrade has to wait. */
     public static boolean isDecisive(CheckOutcome check) {

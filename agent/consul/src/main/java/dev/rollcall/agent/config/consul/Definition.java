@@ -22,8 +22,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Converts a service or a check of a file to the body of a request that would register it, and that body as the agent converts
  * a request. What a request may not have is left out with a warning.
+ *
+ * @param agent name of this agent
  */
-final class Definition {
+record Definition(String agent, List<String> warnings) {
     static final String REPEATED = " is repeated, and only its last value counts: remove the others";
 
     private static final String MESH = "there is no service mesh";
@@ -74,15 +76,6 @@ final class Definition {
             new Schema().with(Type.TEXT, "address").with(Type.NUMBER, "port");
     private static final Schema PORT =
             new Schema().with(Type.TEXT, "name").with(Type.NUMBER, "port").with(Type.FLAG, "default");
-
-    private final String agent;
-    private final List<String> warnings;
-
-    /** @param agent name of this agent */
-    Definition(String agent, List<String> warnings) {
-        this.agent = agent;
-        this.warnings = warnings;
-    }
 
     /**
      * A service.

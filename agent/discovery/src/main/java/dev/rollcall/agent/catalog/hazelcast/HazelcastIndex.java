@@ -171,13 +171,7 @@ public final class HazelcastIndex implements InstanceIndex {
     }
 
     /** Serializes only the key of a value. */
-    private static final class ByReference implements StreamSerializer<IndexedInstance> {
-        private final Map<String, IndexedInstance> entries;
-
-        ByReference(Map<String, IndexedInstance> entries) {
-            this.entries = entries;
-        }
-
+    private record ByReference(Map<String, IndexedInstance> entries) implements StreamSerializer<IndexedInstance> {
         @Override
         public int getTypeId() {
             return 1;

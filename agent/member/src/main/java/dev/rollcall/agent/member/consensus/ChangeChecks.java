@@ -12,36 +12,19 @@ import java.util.function.LongPredicate;
  * Checks that a leader runs before it proposes a membership change: the cluster must keep its quorum even if the new
  * member never starts. Each check throws the {@code EtcdException} for the caller. Rules and their order follow etcd
  * v3.6, {@code server/etcdserver/server.go} and {@code api/membership/cluster.go}, with {@code strict-reconfig-check}.
+ *
+ * @param strict {@code --strict-reconfig-check}; false skips the quorum checks
+ * @param maxLearners limit on the number of learners
+ * @param connected whether a peer is connected now
+ * @param connectedForLong whether a peer has been connected for some seconds
  */
-public final class ChangeChecks {
-    private final long self;
-    private final MemberTable members;
-    private final boolean strict;
-    private final int maxLearners;
-    private final LongPredicate connected;
-    private final LongPredicate connectedForLong;
-
-    /**
-     * @param strict {@code --strict-reconfig-check}; false skips the quorum checks
-     * @param maxLearners limit on the number of learners
-     * @param connected whether a peer is connected now
-     * @param connectedForLong whether a peer has been connected for some seconds
-     */
-    public ChangeChecks(
-            long self,
-            MemberTable members,
-            boolean strict,
-            int maxLearners,
-            LongPredicate connected,
-            LongPredicate connectedForLong) {
-        this.self = self;
-        this.members = members;
-        this.strict = strict;
-        this.maxLearners = maxLearners;
-        this.connected = connected;
-        this.connectedForLong = connectedForLong;
-    }
-
+public record ChangeChecks(
+        long self,
+        MemberTable members,
+        boolean strict,
+        int maxLearners,
+        LongPredicate connected,
+        LongPredicate connectedForLong) {
     /** Checks that this member may be added. */
     void add(long id, List<String> peerUrls, boolean learner) {
         List<MemberRow> voters = voters();

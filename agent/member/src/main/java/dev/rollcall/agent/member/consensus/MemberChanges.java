@@ -15,16 +15,7 @@ import dev.rollcall.storage.apply.Command;
 import dev.rollcall.storage.apply.CommandKind;
 
 /** Checks and proposes membership changes on the leader. Runs on the raft thread. */
-public final class MemberChanges {
-
-    private final ChangeChecks checks;
-    private final MemberEvents events;
-
-    public MemberChanges(ChangeChecks checks, MemberEvents events) {
-        this.checks = checks;
-        this.events = events;
-    }
-
+public record MemberChanges(ChangeChecks checks, MemberEvents events) {
     ProposalResult propose(Command command, RaftDriver leader) {
         ProposalResult result = checkAndPropose(command, leader);
         EtcdException refusal = result.error();

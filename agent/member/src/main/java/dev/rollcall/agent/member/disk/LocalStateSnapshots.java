@@ -17,18 +17,8 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 
 /** {@link StateSnapshots} of the local member. */
-public final class LocalStateSnapshots implements StateSnapshots {
-
-    private final Vertx vertx;
-    private final SqliteSnapshots snapshots;
-    private final MemberEvents events;
-
-    public LocalStateSnapshots(Vertx vertx, SqliteSnapshots snapshots, MemberEvents events) {
-        this.events = events;
-        this.vertx = vertx;
-        this.snapshots = snapshots;
-    }
-
+public record LocalStateSnapshots(Vertx vertx, SqliteSnapshots snapshots, MemberEvents events)
+        implements StateSnapshots {
     @Override
     public Future<Snapshot> save() {
         long beganNanos = System.nanoTime();

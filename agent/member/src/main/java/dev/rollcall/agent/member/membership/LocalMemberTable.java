@@ -13,22 +13,13 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /** The members table, as peer connections and joining members need it. Any thread. */
-public final class LocalMemberTable implements LocalMembers {
+public record LocalMemberTable(MemberFiles files, MemberAddress address, Supplier<LinearizableReads> reads)
+        implements LocalMembers {
     /**
      * Timeout for the quorum that confirms the list for a joining member. The cluster may have no quorum until that
      * member runs.
      */
     private static final long QUORUM_WAIT_MS = 1_000;
-
-    private final MemberFiles files;
-    private final MemberAddress address;
-    private final Supplier<LinearizableReads> reads;
-
-    public LocalMemberTable(MemberFiles files, MemberAddress address, Supplier<LinearizableReads> reads) {
-        this.files = files;
-        this.address = address;
-        this.reads = reads;
-    }
 
     private MemberTable members() {
         return files.state().members();

@@ -14,20 +14,8 @@ import java.util.Optional;
  * peer URL in the member list, because other hosts already use that one. An address that this host has lost is replaced
  * in all URLs. Any thread.
  */
-public final class MemberAddress {
+public record MemberAddress(MemberConfig config, MemberTable members, long self, ReplacedAddresses movedAddresses) {
     private static final String ANY_ADDRESS = "0.0.0.0";
-
-    private final MemberConfig config;
-    private final MemberTable members;
-    private final long self;
-    private final ReplacedAddresses movedAddresses;
-
-    public MemberAddress(MemberConfig config, MemberTable members, long self, ReplacedAddresses movedAddresses) {
-        this.config = config;
-        this.members = members;
-        this.self = self;
-        this.movedAddresses = movedAddresses;
-    }
 
     /**
      * Checks the addresses of the host. Blocks, not thread-safe.

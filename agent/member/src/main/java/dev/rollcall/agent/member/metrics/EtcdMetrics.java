@@ -26,13 +26,7 @@ import java.util.function.ToDoubleFunction;
  * Registers the metrics that etcd's dashboards and alerts use, with etcd's names. A metric is registered only when its
  * source exists, because a constant 0 would be misleading.
  */
-public final class EtcdMetrics {
-    private final Metrics metrics;
-
-    public EtcdMetrics(Metrics metrics) {
-        this.metrics = metrics;
-    }
-
+public record EtcdMetrics(Metrics metrics) {
     /** Registers all metrics that are read from a member. */
     public void register(Member member) {
         ReplicatedState state = member.state();

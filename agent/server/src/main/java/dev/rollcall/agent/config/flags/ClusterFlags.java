@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Parses the cluster flags of a voter, with the checks that etcd makes before it creates a data directory. */
-final class ClusterFlags {
+record ClusterFlags(Settings settings, String name, List<String> join) {
     private static final HttpUrl DEFAULT_PEER_URL = new HttpUrl("localhost", 2380);
     /** Present in every data directory that a member has used. */
     private static final String LOG_FILE = "log.db";
@@ -44,16 +44,6 @@ final class ClusterFlags {
 
     private static final int MAX_VOTERS = 9;
     private static final Duration MIN_REPLACE_DEAD_AFTER = Duration.ofSeconds(3);
-
-    private final Settings settings;
-    private final String name;
-    private final List<String> join;
-
-    private ClusterFlags(Settings settings, String name, List<String> join) {
-        this.join = join;
-        this.settings = settings;
-        this.name = name;
-    }
 
     /**
      * Parses the cluster flags.

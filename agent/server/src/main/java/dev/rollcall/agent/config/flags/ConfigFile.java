@@ -13,7 +13,7 @@ import java.util.Set;
  * Parses the YAML file of {@code --config-file}, in etcd's format: keys are flag names, and TLS and socket flags have
  * sections. Unlike in etcd, an unknown key is an error.
  */
-final class ConfigFile {
+record ConfigFile(Path file, Settings settings) {
     /** Sections, with the prefix that their keys have as flags. */
     private static final Map<String, String> SECTIONS =
             Map.of("client-transport-security", "", "peer-transport-security", "peer-", "socket-options", "socket-");
@@ -31,14 +31,6 @@ final class ConfigFile {
             Flag.GRPC_KEEPALIVE_INTERVAL,
             Flag.GRPC_KEEPALIVE_TIMEOUT,
             Flag.WATCH_PROGRESS_NOTIFY_INTERVAL);
-
-    private final Path file;
-    private final Settings settings;
-
-    private ConfigFile(Path file, Settings settings) {
-        this.file = file;
-        this.settings = settings;
-    }
 
     /** Adds the file's values to {@code settings}. */
     static void read(Path file, String text, Settings settings) throws ConfigException {

@@ -25,8 +25,14 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the service flags. */
-final class ServiceFlags {
+/**
+ * Reads the service flags.
+ *
+ * @param defaultAddress address of services that do not set one; null if it is not known yet
+ * @param zone zone of services that do not set one
+ * @param warnings receives the warnings to log at startup
+ */
+record ServiceFlags(Settings settings, @Nullable String defaultAddress, String zone, List<String> warnings) {
     private static final List<Flag> CHECK_FLAGS = List.of(
             Flag.CHECK_INTERVAL,
             Flag.CHECK_TIMEOUT,
@@ -36,23 +42,6 @@ final class ServiceFlags {
             Flag.CHECK_TLS_VERIFY,
             Flag.CHECK_HEADER,
             Flag.CHECK_STATUS);
-
-    private final Settings settings;
-    private final @Nullable String defaultAddress;
-    private final String zone;
-    private final List<String> warnings;
-
-    /**
-     * @param defaultAddress address of services that do not set one; null if it is not known yet
-     * @param zone zone of services that do not set one
-     * @param warnings receives the warnings to log at startup
-     */
-    ServiceFlags(Settings settings, @Nullable String defaultAddress, String zone, List<String> warnings) {
-        this.zone = zone;
-        this.warnings = warnings;
-        this.settings = settings;
-        this.defaultAddress = defaultAddress;
-    }
 
     /** Returns the zone of the agent; empty for none. */
     static String zone(Settings settings) throws ConfigException {
