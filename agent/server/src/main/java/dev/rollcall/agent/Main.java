@@ -57,9 +57,7 @@ public final class Main {
      */
     static int runAgent(AgentConfig config) {
         // Otherwise Netty prepares JFR events when the first client connects, which takes 0.4 s.
-        if (System.getProperty(NETTY_JFR) == null) {
-            System.setProperty(NETTY_JFR, "false");
-        }
+        System.setProperty(NETTY_JFR, System.getProperty(NETTY_JFR, "false"));
         try {
             Logging.configure(
                     config.log().outputs(), config.log().format(), config.log().level());
@@ -124,9 +122,7 @@ public final class Main {
             }
         }
         // The JDK reads it when the certificates are loaded.
-        if (System.getProperty(NO_RENEGOTIATION) == null) {
-            System.setProperty(NO_RENEGOTIATION, "true");
-        }
+        System.setProperty(NO_RENEGOTIATION, System.getProperty(NO_RENEGOTIATION, "true"));
         AgentConfig config;
         try {
             config = ConfigLoader.load(args.toArray(String[]::new), environment);

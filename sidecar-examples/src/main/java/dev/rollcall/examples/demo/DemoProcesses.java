@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
 
 /** Starts the processes of the demo and kills them at its end. Owns the directory with their data and logs. */
 final class DemoProcesses {
@@ -79,7 +80,6 @@ final class DemoProcesses {
     private static String absoluteClassPath() {
         return Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
                 .map(entry -> Path.of(entry).toAbsolutePath().toString())
-                .reduce((a, b) -> a + File.pathSeparator + b)
-                .orElse("");
+                .collect(Collectors.joining(File.pathSeparator));
     }
 }

@@ -8,6 +8,7 @@ import dev.rollcall.storage.row.LeaseRow;
 import dev.rollcall.storage.row.StateMeta;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /**
  * Checksums of state file rows over all columns, and the text format of URL lists. SQLite itself detects hardly any
@@ -54,11 +55,9 @@ final class StateRows {
 
     /** One URL in each line, with a line feed after each. */
     static String lines(List<String> urls) {
-        StringBuilder text = new StringBuilder();
-        for (String url : urls) {
-            text.append(url.replace("\\", "\\\\").replace("\n", "\\n")).append('\n');
-        }
-        return text.toString();
+        return urls.stream()
+                .map(url -> url.replace("\\", "\\\\").replace("\n", "\\n") + "\n")
+                .collect(Collectors.joining());
     }
 
     static List<String> urls(String lines) {

@@ -5,7 +5,6 @@ import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.storage.api.AlarmMember;
 import dev.rollcall.storage.api.AlarmRequest;
 import dev.rollcall.storage.api.AlarmResponse;
 import dev.rollcall.storage.api.AlarmType;
@@ -15,11 +14,13 @@ import dev.rollcall.storage.api.StatusRequest;
 import dev.rollcall.storage.api.StatusResponse;
 import io.vertx.core.Future;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -122,13 +123,9 @@ public final class BackendHealth implements HealthSource {
         byte[] request = AlarmRequest.getDefaultInstance().toByteArray();
         return call(EtcdMethod.ALARM, request, false)
                 .compose(bytes -> Requests.parseResponse(AlarmResponse.parser(), bytes))
-                .map(response -> {
-                    Set<String> raised = new TreeSet<>();
-                    for (AlarmMember alarm : response.getAlarmsList()) {
-                        raised.add(alarm.getAlarm().name());
-                    }
-                    return raised;
-                })
+                .<Set<String>>map(response -> response.getAlarmsList().stream()
+                        .map(alarm -> alarm.getAlarm().name())
+                        .collect(Collectors.toCollection(TreeSet::new)))
                 .recover(failure -> EtcdError.NOT_SUPPORTED_FOR_LEARNER.matches(failure)
                         ? alarmsOfLearner()
                         : Future.failedFuture(failure));
@@ -136,15 +133,10 @@ public final class BackendHealth implements HealthSource {
 
     /** A learner rejects alarm requests, but its status contains the alarms. */
     private Future<Set<String>> alarmsOfLearner() {
-        return status().map(status -> {
-            Set<String> raised = new TreeSet<>();
-            for (AlarmType type : AlarmType.values()) {
-                if (status.getErrorsList().stream().anyMatch(error -> error.contains("alarm:" + type))) {
-                    raised.add(type.name());
-                }
-            }
-            return raised;
-        });
+        return status().map(status -> Arrays.stream(AlarmType.values())
+                .map(AlarmType::name)
+                .filter(type -> status.getErrorsList().stream().anyMatch(error -> error.contains("alarm:" + type)))
+                .collect(Collectors.toCollection(TreeSet::new)));
     }
 
     @Override

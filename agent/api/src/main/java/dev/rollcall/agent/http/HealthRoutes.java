@@ -7,7 +7,6 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -154,10 +153,8 @@ final class HealthRoutes {
             sendProbe(context, alive, (alive ? "[+]recovery in progress: " : "[-]recovery failed: ") + starting + "\n");
             return;
         }
-        List<Future<Result>> results = new ArrayList<>();
-        for (Check check : checks) {
-            results.add(run(type, check));
-        }
+        List<Future<Result>> results =
+                checks.stream().map(check -> run(type, check)).toList();
         Future.all(results).onComplete(all -> {
             StringBuilder lines = new StringBuilder();
             boolean passed = true;

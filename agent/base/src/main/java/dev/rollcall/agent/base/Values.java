@@ -3,6 +3,7 @@ package dev.rollcall.agent.base;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -59,13 +60,10 @@ public final class Values {
 
     /** Splits a comma-separated list and drops empty elements. */
     public static List<String> list(String text) {
-        List<String> values = new ArrayList<>();
-        for (String value : text.split(",", -1)) {
-            if (!value.isBlank()) {
-                values.add(value.strip());
-            }
-        }
-        return values;
+        return Arrays.stream(text.split(",", -1))
+                .map(String::strip)
+                .filter(value -> !value.isEmpty())
+                .toList();
     }
 
     /** Parses a comma-separated list of at least one URL. */

@@ -3,7 +3,7 @@ package dev.rollcall.agent.client;
 import dev.rollcall.agent.channel.Target;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.net.Authority;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 
@@ -54,11 +54,7 @@ public record Endpoint(String host, int port, boolean tls) implements Target {
      * @throws IllegalArgumentException if the list is empty or an element is invalid
      */
     public static List<Endpoint> parseList(String text) {
-        List<Endpoint> endpoints = new ArrayList<>();
-        for (String part : text.split(",", -1)) {
-            endpoints.add(parse(part));
-        }
-        return List.copyOf(endpoints);
+        return Arrays.stream(text.split(",", -1)).map(Endpoint::parse).toList();
     }
 
     /** Whether both have the same host and port. All loopback addresses are the same host. */

@@ -26,7 +26,6 @@ import io.vertx.core.Promise;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -139,11 +138,7 @@ public final class DnsServer {
 
     /** Opens the listeners. Fails with a message for the operator if an address cannot be used. */
     public Future<Void> open() {
-        List<Future<Channel>> bound = new ArrayList<>();
-        for (HostPort listen : config.listen()) {
-            bound.add(listen(listen));
-        }
-        return Future.all(bound).mapEmpty();
+        return Future.all(config.listen().stream().map(this::listen).toList()).mapEmpty();
     }
 
     private Future<Channel> listen(HostPort listen) {

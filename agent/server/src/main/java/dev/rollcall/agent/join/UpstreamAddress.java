@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -125,14 +126,12 @@ public final class UpstreamAddress {
 
     /** Non-loopback hosts in the member list. */
     private static Set<String> hosts(List<Member> members) {
-        Set<String> hosts = new LinkedHashSet<>();
-        for (Member member : members) {
-            Stream.concat(member.getPeerURLsList().stream(), member.getClientURLsList().stream())
-                    .flatMap(UpstreamAddress::host)
-                    .filter(host -> !HostAddress.isLoopback(host))
-                    .forEach(hosts::add);
-        }
-        return hosts;
+        return members.stream()
+                .flatMap(
+                        member -> Stream.concat(member.getPeerURLsList().stream(), member.getClientURLsList().stream()))
+                .flatMap(UpstreamAddress::host)
+                .filter(host -> !HostAddress.isLoopback(host))
+                .collect(Collectors.toCollection(LinkedHashSet::new));
     }
 
     private static Stream<String> host(String url) {

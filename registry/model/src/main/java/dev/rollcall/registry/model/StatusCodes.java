@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** HTTP status codes for which a check passes, for example {@code 200}, {@code 200-299} or {@code 200,204}. */
 public record StatusCodes(List<Range> ranges) {
@@ -50,13 +51,8 @@ public record StatusCodes(List<Range> ranges) {
     /** Returns the text that {@link #parse} accepts. */
     @Override
     public String toString() {
-        StringBuilder text = new StringBuilder();
-        for (Range range : ranges) {
-            text.append(text.isEmpty() ? "" : ",").append(range.first());
-            if (range.last() != range.first()) {
-                text.append('-').append(range.last());
-            }
-        }
-        return text.toString();
+        return ranges.stream()
+                .map(range -> range.first() + (range.last() == range.first() ? "" : "-" + range.last()))
+                .collect(Collectors.joining(","));
     }
 }

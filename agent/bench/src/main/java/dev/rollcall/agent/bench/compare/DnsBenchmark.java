@@ -15,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** Compares Rollcall's DNS server with unbound: both have the same records and get the same queries in turn, for some seconds. */
 public record DnsBenchmark(Path directory, Path launcher, Path unbound, int rounds, double seconds) {
@@ -80,12 +81,10 @@ public record DnsBenchmark(Path directory, Path launcher, Path unbound, int roun
 
     private static String row(
             String head, String format, Map<String, List<Round>> results, Function<Round, Double> figure) {
-        StringBuilder row = new StringBuilder(head);
-        for (List<Round> measured : results.values()) {
-            double median = Figure.median(measured.stream().map(figure).toList());
-            row.append(" | ").append(String.format(Locale.ROOT, format, median));
-        }
-        return row.append(" |\n").toString();
+        return results.values().stream()
+                .map(measured -> Figure.median(measured.stream().map(figure).toList()))
+                .map(median -> " | " + String.format(Locale.ROOT, format, median))
+                .collect(Collectors.joining("", head, " |\n"));
     }
 
     private static Round measure(Server server, DnsRecordType type, int inFlight, double seconds)

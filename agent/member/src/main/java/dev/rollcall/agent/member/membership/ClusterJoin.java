@@ -141,12 +141,10 @@ final class ClusterJoin {
     }
 
     private static @Nullable MemberRow findByUrls(List<MemberRow> members, List<String> urls) {
-        for (MemberRow row : members) {
-            if (HttpUrl.same(row.peerUrls(), urls)) {
-                return row;
-            }
-        }
-        return null;
+        return members.stream()
+                .filter(row -> HttpUrl.same(row.peerUrls(), urls))
+                .findFirst()
+                .orElse(null);
     }
 
     private static String describe(List<MemberRow> members) {

@@ -7,10 +7,10 @@ import dev.rollcall.agent.peer.LocalMembers;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.member.MemberTable;
 import io.vertx.core.Future;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** The members table, as peer connections and joining members need it. Any thread. */
 public record LocalMemberTable(MemberFiles files, MemberAddress address, Supplier<LinearizableReads> reads)
@@ -41,11 +41,7 @@ public record LocalMemberTable(MemberFiles files, MemberAddress address, Supplie
 
     /** Peer URLs of every member, including this one. */
     public Map<Long, List<HttpUrl>> peerUrls() {
-        Map<Long, List<HttpUrl>> urls = new HashMap<>();
-        for (MemberRow member : members().rows()) {
-            urls.put(member.id(), urls(member));
-        }
-        return urls;
+        return members().rows().stream().collect(Collectors.toMap(MemberRow::id, LocalMemberTable::urls));
     }
 
     private static List<HttpUrl> urls(MemberRow member) {

@@ -3,7 +3,6 @@ package dev.rollcall.agent.config.flags;
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.definition.YamlNode;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -67,12 +66,10 @@ record ConfigFile(Path file, Settings settings) {
     }
 
     private void put(String flag, YamlNode.Entry entry) throws ConfigException {
-        List<String> values = new ArrayList<>();
-        for (String text : entry.texts()) {
-            if (!text.isBlank()) {
-                values.add(withUnit(flag, text));
-            }
-        }
+        List<String> values = entry.texts().stream()
+                .filter(text -> !text.isBlank())
+                .map(text -> withUnit(flag, text))
+                .toList();
         if (!settings.set(flag, file + ": " + entry.place() + ": " + entry.key(), values)) {
             throw new ConfigException(
                     entry.place() + ": unknown key '" + entry.key() + "': " + Settings.hint(flag, ""));

@@ -1,9 +1,10 @@
 package dev.rollcall.agent.config.flags;
 
-import java.util.HashMap;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -665,11 +666,7 @@ public enum Flag {
     }
 
     private static Map<String, Flag> byName() {
-        Map<String, Flag> flags = new HashMap<>();
-        for (Flag flag : values()) {
-            flags.put(flag.flag, flag);
-        }
-        return flags;
+        return Arrays.stream(values()).collect(Collectors.toMap(Flag::flag, flag -> flag));
     }
 
     /** The flag with this name, without dashes; null if there is none. */
