@@ -152,7 +152,7 @@ public final class Agent {
             page.mountOn(router);
         });
         this.probeHandler = httpHandler;
-        this.ownAddresses = Discovery.ownAddresses(config);
+        this.ownAddresses = Discovery.ownAddresses(config.discovery().services());
         this.ports = new ClientPorts(vertx, config, loops, connections);
         addPorts();
         CertificateRefresh.start(vertx, config.tls().all(), config.files(), metrics);

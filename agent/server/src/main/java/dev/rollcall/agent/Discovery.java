@@ -310,11 +310,7 @@ final class Discovery {
     }
 
     /** Configured service addresses that are assigned to this host, rather than to another host or to a NAT gateway. */
-    static List<String> ownAddresses(AgentConfig config) {
-        return ownAddresses(config.discovery().services());
-    }
-
-    private static List<String> ownAddresses(List<ServiceDefinition> services) {
+    static List<String> ownAddresses(List<ServiceDefinition> services) {
         return services.stream()
                 .map(ServiceDefinition::address)
                 .filter(address ->

@@ -109,17 +109,13 @@ public final class Main {
 
     private int agent(List<String> args) {
         for (String arg : args) {
-            switch (arg) {
-                case "-h", "-help", "--help" -> {
-                    return agentHelp();
-                }
-                case "-version", "--version" -> {
-                    return version();
-                }
-                default -> {
-                    // Another flag; parsed by the loader.
-                }
+            if (HELP.contains(arg)) {
+                return agentHelp();
             }
+            if (arg.equals("-version") || arg.equals("--version")) {
+                return version();
+            }
+            // Another flag; parsed by the loader.
         }
         // The JDK reads it when the certificates are loaded.
         System.setProperty(NO_RENEGOTIATION, System.getProperty(NO_RENEGOTIATION, "true"));

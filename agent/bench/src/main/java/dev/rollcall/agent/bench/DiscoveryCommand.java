@@ -76,7 +76,7 @@ final class DiscoveryCommand extends ServersCommand {
                 ? List.of("--rounds", "--registrations", "--rest", "--seconds")
                 : List.of("--instances", "--subscribers");
         for (String option : unused) {
-            if (spec.commandLine().getParseResult().hasMatchedOption(option)) {
+            if (spec().commandLine().getParseResult().hasMatchedOption(option)) {
                 throw usage(option + (consul == null ? " needs --consul" : " has no effect with --consul"));
             }
         }

@@ -71,8 +71,7 @@ abstract class LoadCommand extends RemoteCommand {
 
     @Override
     public final Integer call() throws InterruptedException {
-        Integer given = connections;
-        int conns = given == null ? Math.min(clients, DEFAULT_MAX_CONNECTIONS) : given;
+        int conns = connections == null ? Math.min(clients, DEFAULT_MAX_CONNECTIONS) : connections;
         LoadOptions options = new LoadOptions(clients, total, keySize, valueSize, keySpace, rate, seed);
         validate();
         String error = options.error(conns, threads);

@@ -2,30 +2,24 @@ package dev.rollcall.agent.bench;
 
 import dev.rollcall.agent.base.Interruption;
 import dev.rollcall.agent.bench.compare.Directories;
+import dev.rollcall.agent.cli.BaseCommand;
 import dev.rollcall.agent.cli.CommandException;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** A command that starts the servers that it measures. */
 @Command
-abstract class ServersCommand implements Callable<Integer> {
+abstract class ServersCommand extends BaseCommand implements Callable<Integer> {
     /** Exit code of a process that SIGINT ended. */
     static final int INTERRUPTED = 130;
 
     /** The launcher is at most so many directories above the jar of this class. */
     private static final int MAX_LEVELS = 4;
-
-    @Spec
-    CommandSpec spec = CommandSpec.create();
 
     @Option(
             names = "--rollcall",
@@ -86,17 +80,5 @@ abstract class ServersCommand implements Callable<Integer> {
         if (value < 1 || value > max) {
             throw usage(option + ": 1 to " + max + " expected, not " + value);
         }
-    }
-
-    final CommandLine.ParameterException usage(String message) {
-        return new CommandLine.ParameterException(spec.commandLine(), message);
-    }
-
-    final PrintWriter out() {
-        return spec.commandLine().getOut();
-    }
-
-    final PrintWriter err() {
-        return spec.commandLine().getErr();
     }
 }

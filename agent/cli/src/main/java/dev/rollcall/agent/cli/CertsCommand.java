@@ -14,10 +14,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "certs",
@@ -40,12 +37,9 @@ final class CertsCommand {
                 "",
                 "Keep ca.key and peer-ca.key secret, because they can create users and members. Agents do not need them."
             })
-    static final class Init implements Callable<Integer> {
+    static final class Init extends BaseCommand implements Callable<Integer> {
         private static final Duration CA_VALIDITY = Duration.ofDays(3_650);
         private static final List<String> LOCAL = List.of("localhost", "127.0.0.1", "::1");
-
-        @Spec
-        private CommandSpec spec = CommandSpec.create();
 
         @Option(
                 names = "--hosts",
@@ -98,7 +92,7 @@ final class CertsCommand {
                 check(user, "[A-Za-z0-9@._-]+", "a user name of letters, digits, '@', '.', '_' and '-'");
             }
             if (days < 1) {
-                throw new ParameterException(spec.commandLine(), "--days must be at least 1");
+                throw usage("--days must be at least 1");
             }
             Set<String> names = new LinkedHashSet<>(hosts);
             names.addAll(LOCAL);
@@ -128,7 +122,7 @@ final class CertsCommand {
 
         private void check(String value, String pattern, String expected) {
             if (!value.matches(pattern)) {
-                throw new ParameterException(spec.commandLine(), "'" + value + "' is not " + expected);
+                throw usage("'" + value + "' is not " + expected);
             }
         }
 
@@ -137,7 +131,7 @@ final class CertsCommand {
         }
 
         private void print(String files, String use) {
-            spec.commandLine().getOut().println(files + ": " + use);
+            out().println(files + ": " + use);
         }
     }
 }

@@ -99,11 +99,7 @@ final class DoctorCommand extends RemoteCommand {
         return checks;
     }
 
-    static void print(List<CheckOutcome> checks, PrintWriter out) {
-        print(checks, CheckOutcome::isDecisive, out);
-    }
-
-    private static void print(List<CheckOutcome> checks, Predicate<CheckOutcome> decisive, PrintWriter out) {
+    static void print(List<CheckOutcome> checks, Predicate<CheckOutcome> decisive, PrintWriter out) {
         Table table = new Table("CHECK", "RESULT", "DETAILS");
         int problems = 0;
         int warnings = 0;

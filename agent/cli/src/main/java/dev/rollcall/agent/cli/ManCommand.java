@@ -5,18 +5,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "man",
         description = "Writes a man page for each command into a directory.",
         footer = {"", "Example: rollcall man ~/.local/share/man/man1"})
-final class ManCommand implements Runnable {
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
-
+final class ManCommand extends BaseCommand implements Runnable {
     @Parameters(paramLabel = "DIR", description = "is created if it is missing; earlier pages are replaced")
     private Path directory = Path.of("");
 
@@ -24,7 +19,7 @@ final class ManCommand implements Runnable {
     public void run() {
         try {
             Files.createDirectories(directory);
-            for (var page : ManPage.all(spec.root()).entrySet()) {
+            for (var page : ManPage.all(spec().root()).entrySet()) {
                 Files.writeString(directory.resolve(page.getKey()), page.getValue());
             }
         } catch (IOException e) {

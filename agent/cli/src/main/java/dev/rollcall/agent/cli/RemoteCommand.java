@@ -9,26 +9,20 @@ import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.net.text.PlainText;
 import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.json.JsonObject;
-import java.io.PrintWriter;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** Base class of commands that connect to an agent: endpoints, credentials and output format. */
-public abstract class RemoteCommand implements Callable<Integer> {
+public abstract class RemoteCommand extends BaseCommand implements Callable<Integer> {
     /** Output format. */
     enum Format {
         table,
         json
     }
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
 
     @Option(
             names = "--endpoints",
@@ -102,7 +96,7 @@ public abstract class RemoteCommand implements Callable<Integer> {
         try {
             return tls.parse(endpoints);
         } catch (IllegalArgumentException e) {
-            throw new CommandLine.ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
+            throw usage(String.valueOf(e.getMessage()));
         }
     }
 
@@ -130,10 +124,10 @@ public abstract class RemoteCommand implements Callable<Integer> {
 
     /** That variable may be meant for another cluster, and releases before 0.2.0 do not read it for HTTP. */
     private boolean hasUserOfEtcdctl() {
-        String user = Commands.environment(spec).get("ETCDCTL_USER");
+        String user = Commands.environment(spec()).get("ETCDCTL_USER");
         return user != null
-                && user.equals(spec.findOption("--user").getValue())
-                && spec.findOption("--token").getValue() == null;
+                && user.equals(spec().findOption("--user").getValue())
+                && spec().findOption("--token").getValue() == null;
     }
 
     final BlockingEtcdClient etcdClient() {
@@ -151,10 +145,6 @@ public abstract class RemoteCommand implements Callable<Integer> {
         return json || format == Format.json;
     }
 
-    protected final PrintWriter out() {
-        return spec.commandLine().getOut();
-    }
-
     /** Prints the result of a command in the selected format. */
     final void printResult(JsonObject asJson, String asText) {
         out().println(json() ? asJson.encode() : asText);
@@ -167,10 +157,6 @@ public abstract class RemoteCommand implements Callable<Integer> {
         } else {
             out().println(line.toStringUtf8());
         }
-    }
-
-    protected final PrintWriter err() {
-        return spec.commandLine().getErr();
     }
 
     /** Prints a line on standard error, so that the output can still be parsed. */
@@ -186,12 +172,12 @@ public abstract class RemoteCommand implements Callable<Integer> {
 
     /** Returns a variable of the environment; empty if it is not set. */
     final String variable(String name) {
-        return Commands.environment(spec).getOrDefault(name, "");
+        return Commands.environment(spec()).getOrDefault(name, "");
     }
 
     /** Name of the command. */
     protected final String name() {
-        return spec.name();
+        return spec().name();
     }
 
     final void requireNotNegative(String option, long value) {
@@ -205,10 +191,5 @@ public abstract class RemoteCommand implements Callable<Integer> {
         if (value < 0) {
             report(option + " is ignored, because it is negative");
         }
-    }
-
-    /** Creates a usage error. */
-    protected final CommandLine.ParameterException usage(String message) {
-        return new CommandLine.ParameterException(spec.commandLine(), message);
     }
 }

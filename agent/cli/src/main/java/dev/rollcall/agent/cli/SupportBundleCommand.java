@@ -1,6 +1,7 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.cli.doctor.AgentApi;
+import dev.rollcall.agent.cli.doctor.CheckOutcome;
 import dev.rollcall.agent.cli.doctor.Diagnosis;
 import dev.rollcall.agent.cli.http.HttpResult;
 import dev.rollcall.agent.client.Endpoint;
@@ -67,7 +68,7 @@ final class SupportBundleCommand extends RemoteCommand {
                 ZipOutputStream zip = new ZipOutputStream(Channels.newOutputStream(out), StandardCharsets.UTF_8)) {
             diagnosis = Diagnosis.of(api, endpoints());
             StringWriter text = new StringWriter();
-            DoctorCommand.print(diagnosis.checks(), new PrintWriter(text, true));
+            DoctorCommand.print(diagnosis.checks(), CheckOutcome::isDecisive, new PrintWriter(text, true));
             add(zip, "doctor.txt", text.toString());
             for (Endpoint agent : diagnosis.agents()) {
                 addAgent(zip, api, agent);

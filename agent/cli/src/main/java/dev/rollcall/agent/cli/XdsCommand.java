@@ -15,10 +15,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "xds",
@@ -36,10 +33,7 @@ final class XdsCommand {
 
     /** The options of both clients. */
     @Command
-    abstract static class Client implements Runnable {
-        @Spec
-        CommandSpec spec = CommandSpec.create();
-
+    abstract static class Client extends BaseCommand implements Runnable {
         @Option(
                 names = "--endpoints",
                 paramLabel = "URL,..",
@@ -70,26 +64,24 @@ final class XdsCommand {
             try {
                 List<Endpoint> agents = tls.parse(endpoints);
                 JsonObject node = new JsonObject()
-                        .put("id", id.isEmpty() ? spec.name() : id)
-                        .put("cluster", spec.name());
+                        .put("id", id.isEmpty() ? spec().name() : id)
+                        .put("cluster", spec().name());
                 // Node.js needs a locality, also an empty one.
                 node.put("locality", zone.isEmpty() ? new JsonObject() : JsonObject.of("zone", zone));
                 Map<String, String> files = tls.paths();
                 if (!files.isEmpty() && !agents.stream().allMatch(Endpoint::tls)) {
                     throw new IllegalArgumentException("certificates need --endpoints that begin with https://");
                 }
-                spec.commandLine()
-                        .getOut()
-                        .println(JsonObject.of("node", node)
-                                .mergeIn(bootstrap(agents, files))
-                                .encodePrettily());
+                out().println(JsonObject.of("node", node)
+                        .mergeIn(bootstrap(agents, files))
+                        .encodePrettily());
             } catch (IllegalArgumentException e) {
-                throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
+                throw usage(String.valueOf(e.getMessage()));
             }
         }
 
         final void warn(String text) {
-            spec.commandLine().getErr().println("rollcall: " + text);
+            err().println("rollcall: " + text);
         }
     }
 

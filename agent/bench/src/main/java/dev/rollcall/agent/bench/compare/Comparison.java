@@ -8,11 +8,25 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 
 /** Compares Rollcall with etcd. A benchmark that fails does not prevent the others. */
 public final class Comparison {
     /** Ctrl-C reaches all processes of a terminal: servers may have ended before this process gets the signal. */
     private static final int SIGNAL_MS = 200;
+
+    private static final List<Kind> OF_EACH_SIZE = List.of(
+            new Kind(ColdBenchmark.NAME, ColdBenchmark::new),
+            new Kind(LeaseExpiryBenchmark.NAME, LeaseExpiryBenchmark::new),
+            new Kind(FailoverBenchmark.KILLED, (context, nodes) -> new FailoverBenchmark(context, nodes, false)),
+            new Kind(FailoverBenchmark.SILENT, (context, nodes) -> new FailoverBenchmark(context, nodes, true)),
+            new Kind(RegistrationBenchmark.NAME, RegistrationBenchmark::new));
+    private static final List<Kind> OF_ONE_VOTER = List.of(
+            new Kind(StartupBenchmark.NAME, (context, nodes) -> new StartupBenchmark(context)),
+            new Kind(IdleMemoryBenchmark.NAME, (context, nodes) -> new IdleMemoryBenchmark(context)),
+            new Kind(RestartBenchmark.NAME, (context, nodes) -> new RestartBenchmark(context)));
+
+    private record Kind(String name, BiFunction<BenchmarkContext, Integer, Benchmark> factory) {}
 
     private Comparison() {}
 
@@ -20,15 +34,8 @@ public final class Comparison {
     static List<String> rowNames() {
         List<String> names = new ArrayList<>();
         LoadCase.all().forEach(load -> names.add(load.name()));
-        names.addAll(List.of(
-                ColdBenchmark.NAME,
-                LeaseExpiryBenchmark.NAME,
-                FailoverBenchmark.KILLED,
-                FailoverBenchmark.SILENT,
-                RegistrationBenchmark.NAME,
-                StartupBenchmark.NAME,
-                IdleMemoryBenchmark.NAME,
-                RestartBenchmark.NAME));
+        OF_EACH_SIZE.forEach(kind -> names.add(kind.name()));
+        OF_ONE_VOTER.forEach(kind -> names.add(kind.name()));
         return names;
     }
 
@@ -63,32 +70,17 @@ public final class Comparison {
             }
         }
         for (int nodes : options.nodes) {
-            if (options.isMeasured(ColdBenchmark.NAME, nodes)) {
-                benchmarks.add(new ColdBenchmark(context, nodes));
-            }
-            if (options.isMeasured(LeaseExpiryBenchmark.NAME, nodes)) {
-                benchmarks.add(new LeaseExpiryBenchmark(context, nodes));
-            }
-            if (options.isMeasured(FailoverBenchmark.KILLED, nodes)) {
-                benchmarks.add(new FailoverBenchmark(context, nodes, false));
-            }
-            if (options.isMeasured(FailoverBenchmark.SILENT, nodes)) {
-                benchmarks.add(new FailoverBenchmark(context, nodes, true));
-            }
-            if (options.isMeasured(RegistrationBenchmark.NAME, nodes)) {
-                benchmarks.add(new RegistrationBenchmark(context, nodes));
-            }
+            benchmarks.addAll(selected(OF_EACH_SIZE, context, nodes));
         }
-        if (options.isMeasured(StartupBenchmark.NAME, 1)) {
-            benchmarks.add(new StartupBenchmark(context));
-        }
-        if (options.isMeasured(IdleMemoryBenchmark.NAME, 1)) {
-            benchmarks.add(new IdleMemoryBenchmark(context));
-        }
-        if (options.isMeasured(RestartBenchmark.NAME, 1)) {
-            benchmarks.add(new RestartBenchmark(context));
-        }
+        benchmarks.addAll(selected(OF_ONE_VOTER, context, 1));
         return benchmarks;
+    }
+
+    private static List<Benchmark> selected(List<Kind> kinds, BenchmarkContext context, int nodes) {
+        return kinds.stream()
+                .filter(kind -> context.options().isMeasured(kind.name(), nodes))
+                .map(kind -> kind.factory().apply(context, nodes))
+                .toList();
     }
 
     /** Runs benchmarks in order; an interruption ends them. The report has the rows measured so far. */

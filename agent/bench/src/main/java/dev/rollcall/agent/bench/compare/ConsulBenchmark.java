@@ -110,7 +110,7 @@ public final class ConsulBenchmark {
     private Map<Row, Double> measure(Product product) throws InterruptedException {
         Map<Row, Double> figures = new EnumMap<>(Row.class);
         try (Datacenter agents = new Datacenter(product, directory)) {
-            agents.start();
+            agents.start(name -> List.of());
             register(agents, figures);
             rest(agents, figures);
             figures.put(Row.NOTIFICATION, notificationMs(agents));

@@ -81,12 +81,11 @@ final class Datacenter implements AutoCloseable {
         this.directory = Directories.create(parent, product.name() + "-");
     }
 
-    /** Starts one agent after the other, each until it answers queries. */
-    void start() throws InterruptedException {
-        start(name -> List.of());
-    }
-
-    /** @param more further flags of the agents server, first and second */
+    /**
+     * Starts one agent after the other, each until it answers queries.
+     *
+     * @param more further flags of the agents server, first and second
+     */
     void start(Function<String, List<String>> more) throws InterruptedException {
         for (String name : List.of("server", "first", "second")) {
             List<Integer> ports = Ports.free(4);

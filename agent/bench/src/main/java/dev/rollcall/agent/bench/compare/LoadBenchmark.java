@@ -28,10 +28,6 @@ final class LoadBenchmark implements Benchmark {
     private final Map<LoadCase, Samples> samples = new LinkedHashMap<>();
     private final Map<LoadCase, String> failures = new LinkedHashMap<>();
 
-    private interface Attempt {
-        void run() throws InterruptedException;
-    }
-
     LoadBenchmark(BenchmarkContext context, int nodes) {
         this.context = context;
         this.nodes = nodes;
@@ -75,7 +71,7 @@ final class LoadBenchmark implements Benchmark {
 
     private void measure(LoadCase load, Samples to, int round, Cluster cluster) throws InterruptedException {
         if (!failures.containsKey(load)) {
-            String failure = attempt(load.name(), cluster, () -> record(load, to, round, cluster));
+            String failure = attempt(load.name(), cluster, on -> record(load, to, round, on));
             if (failure != null) {
                 failures.put(load, failure);
             }
@@ -83,9 +79,10 @@ final class LoadBenchmark implements Benchmark {
     }
 
     /** Runs a part of the benchmark. If it fails, restarts members that have ended, and returns the reason. */
-    private @Nullable String attempt(String what, Cluster cluster, Attempt attempt) throws InterruptedException {
+    private @Nullable String attempt(String what, Cluster cluster, BenchmarkContext.Step attempt)
+            throws InterruptedException {
         try {
-            attempt.run();
+            attempt.run(cluster);
             return null;
         } catch (RuntimeException e) {
             Comparison.awaitSignal();
@@ -126,16 +123,15 @@ final class LoadBenchmark implements Benchmark {
     /** A load that fails here may still succeed when it is measured. */
     private void warmUp(LoadCase load, LoadOptions options, int connections, Cluster cluster)
             throws InterruptedException {
-        var unused = attempt(
-                load.name() + " to warm up", cluster, () -> context.run(cluster, load.load(), options, connections));
+        var unused =
+                attempt(load.name() + " to warm up", cluster, on -> context.run(on, load.load(), options, connections));
     }
 
     private void putKeys(Cluster cluster, long keys) throws InterruptedException {
         String failure = "";
         // A member that has just started may lag behind the others and reject requests.
         for (int i = 0; i < MAX_PUT_ATTEMPTS && failure != null; i++) {
-            failure = attempt(
-                    "putting keys", cluster, () -> context.putKeys(cluster, keys, PUT_CLIENTS, PUT_CONNECTIONS));
+            failure = attempt("putting keys", cluster, on -> context.putKeys(on, keys, PUT_CLIENTS, PUT_CONNECTIONS));
         }
         if (failure != null) {
             throw new CommandException(failure);

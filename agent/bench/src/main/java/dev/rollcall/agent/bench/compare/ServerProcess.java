@@ -105,11 +105,10 @@ final class ServerProcess implements AutoCloseable {
     }
 
     private Process process() {
-        Process running = process;
-        if (running == null) {
+        if (process == null) {
             throw new IllegalStateException("not started");
         }
-        return running;
+        return process;
     }
 
     /** The end of the log. */

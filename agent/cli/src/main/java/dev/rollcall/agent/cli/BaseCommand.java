@@ -1,0 +1,29 @@
+package dev.rollcall.agent.cli;
+
+import java.io.PrintWriter;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** Base class of commands: their output and their usage errors. */
+public abstract class BaseCommand {
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    protected final CommandSpec spec() {
+        return spec;
+    }
+
+    protected final PrintWriter out() {
+        return spec.commandLine().getOut();
+    }
+
+    protected final PrintWriter err() {
+        return spec.commandLine().getErr();
+    }
+
+    /** Creates a usage error. */
+    protected final ParameterException usage(String message) {
+        return new ParameterException(spec.commandLine(), message);
+    }
+}
