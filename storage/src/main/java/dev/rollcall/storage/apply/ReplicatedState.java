@@ -40,10 +40,8 @@ import dev.rollcall.storage.mvcc.KvWriter;
 import dev.rollcall.storage.mvcc.ValueLoader;
 import dev.rollcall.storage.row.AlarmRow;
 import dev.rollcall.storage.row.StateMeta;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.List;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -374,18 +372,6 @@ public final class ReplicatedState {
     /** Whether {@link #compactStep} has work left. */
     public boolean compactionPending() {
         return compactor.pending();
-    }
-
-    /**
-     * Hash of all replicated state: keys, leases, alarms, members and users. Equal on all members at the same applied index,
-     * whatever they have flushed or swept. Reads every value; apply thread.
-     */
-    public int stateHash() {
-        CRC32C crc = new CRC32C();
-        List<Object> parts = List.of(
-                kv.hashKv(0), leases.rows(), alarms.rows(), members.rows(), members.removed(), auth.contentHash());
-        crc.update(parts.toString().getBytes(StandardCharsets.UTF_8));
-        return (int) crc.getValue();
     }
 
     public KvStore kv() {

@@ -5,7 +5,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rollcall.storage.api.Role;
 import dev.rollcall.storage.api.User;
 import dev.rollcall.storage.row.AuthRow;
-import dev.rollcall.storage.row.Checksum;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,16 +57,6 @@ public final class AuthTable {
         now.users().values().forEach(user -> rows.add(row(user)));
         now.roles().values().forEach(role -> rows.add(row(role)));
         return rows;
-    }
-
-    /** Hash of the content, equal on all members at the same applied index. */
-    public long contentHash() {
-        Checksum content = new Checksum().start();
-        for (AuthRow row : rows()) {
-            ByteString data = row.data();
-            content.add(row.kind().code()).add(row.name()).add(data == null ? new byte[0] : data.toByteArray());
-        }
-        return content.value();
     }
 
     public static AuthRow settings(AuthState state) {

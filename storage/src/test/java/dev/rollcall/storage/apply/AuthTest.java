@@ -367,10 +367,10 @@ class AuthTest {
                 CommandKind.USER_DELETE,
                 AuthUserDeleteRequest.newBuilder().setName("alice").build());
         member.flush();
-        int hash = member.state().stateHash();
+        int hash = StateHash.of(member.state());
         member.restart();
-        assertEquals(hash, member.state().stateHash());
-        assertEquals(hash, member.replayedCopy().state().stateHash());
+        assertEquals(hash, StateHash.of(member.state()));
+        assertEquals(hash, StateHash.of(member.replayedCopy().state()));
         assertEquals(List.of("root"), List.copyOf(state().users().keySet()));
         assertTrue(state().enabled());
     }

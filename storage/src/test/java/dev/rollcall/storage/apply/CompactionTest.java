@@ -258,12 +258,12 @@ class CompactionTest {
 
     @Test
     void stateHashIncludesLeases() {
-        int empty = member.state().stateHash();
+        int empty = StateHash.of(member.state());
         member.grant(1, 10);
-        int leased = member.state().stateHash();
+        int leased = StateHash.of(member.state());
         assertNotEquals(empty, leased);
         member.revoke(1);
-        assertEquals(empty, member.state().stateHash());
+        assertEquals(empty, StateHash.of(member.state()));
     }
 
     private void sweep() {

@@ -64,12 +64,12 @@ class MemberCommandsTest {
         change(CommandKind.MEMBER_ADD, learner(4), addLearner(4));
         member.flush();
         change(CommandKind.MEMBER_REMOVE, remove(2), Membership.of(List.of(1L, 3L), List.of(4L)));
-        int hash = member.state().stateHash();
+        int hash = StateHash.of(member.state());
         member.restart();
-        assertEquals(hash, member.state().stateHash());
+        assertEquals(hash, StateHash.of(member.state()));
         member.flush();
         member.restart();
-        assertEquals(hash, member.state().stateHash());
+        assertEquals(hash, StateHash.of(member.state()));
         assertTrue(members().wasRemoved(2));
         assertEquals(
                 List.of(1L, 3L, 4L),
@@ -79,11 +79,11 @@ class MemberCommandsTest {
     @Test
     void stateHashIncludesRemovedMembers() {
         Membership before = membership();
-        int hash = member.state().stateHash();
+        int hash = StateHash.of(member.state());
         change(CommandKind.MEMBER_ADD, learner(4), addLearner(4));
         change(CommandKind.MEMBER_REMOVE, remove(4), before);
         assertEquals(before, membership());
-        assertNotEquals(hash, member.state().stateHash());
+        assertNotEquals(hash, StateHash.of(member.state()));
     }
 
     @Test
@@ -228,11 +228,11 @@ class MemberCommandsTest {
 
     private void assertRejected(EtcdError expected, CommandKind kind, MessageLite body, Membership next) {
         Membership before = membership();
-        int hash = member.state().stateHash();
+        int hash = StateHash.of(member.state());
         CommandResult outcome = member.submit(kind, body, next);
         assertEquals(expected.text(), assertNotNullError(outcome));
         assertEquals(before, membership());
-        assertEquals(hash, member.state().stateHash());
+        assertEquals(hash, StateHash.of(member.state()));
     }
 
     private static String assertNotNullError(CommandResult outcome) {

@@ -81,7 +81,7 @@ class ModelTest {
                 }
             }
             TestMember twin = member.replayedCopy();
-            assertEquals(member.state().stateHash(), twin.state().stateHash());
+            assertEquals(StateHash.of(member.state()), StateHash.of(twin.state()));
         }
 
         private void runRandomCommand() {
@@ -203,12 +203,12 @@ class ModelTest {
         }
 
         private void crash() {
-            int before = member.state().stateHash();
+            int before = StateHash.of(member.state());
             int atOldRevision = member.state().kv().hashKv(oldRevision()).hash();
             member.restart();
             slowReads.clear();
             compactions.clear();
-            assertEquals(before, member.state().stateHash());
+            assertEquals(before, StateHash.of(member.state()));
             assertEquals(
                     atOldRevision, member.state().kv().hashKv(oldRevision()).hash());
         }

@@ -252,7 +252,7 @@ class TxnTest {
         assertNotNull(error);
         assertTrue(error.text().contains("the request was applied"), error.text());
         assertEquals(member.state().kv().revision(), limited.state().kv().revision());
-        assertEquals(member.state().stateHash(), limited.state().stateHash());
+        assertEquals(StateHash.of(member.state()), StateHash.of(limited.state()));
     }
 
     @Test

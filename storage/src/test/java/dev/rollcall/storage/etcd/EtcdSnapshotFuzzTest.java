@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.storage.apply.ReplicatedState;
+import dev.rollcall.storage.apply.StateHash;
 import dev.rollcall.storage.apply.StateImage;
 import dev.rollcall.storage.apply.StateLimits;
 import dev.rollcall.storage.member.MemberRow;
@@ -130,9 +131,9 @@ class EtcdSnapshotFuzzTest {
                 revision++) {
             assertEquals(1, state.kv().feed().history(revision, revision, 1).size());
         }
-        int hash = state.stateHash();
+        int hash = StateHash.of(state);
         state.compactStep(Integer.MAX_VALUE);
-        assertEquals(hash, state.stateHash());
+        assertEquals(hash, StateHash.of(state));
     }
 
     private record Image(

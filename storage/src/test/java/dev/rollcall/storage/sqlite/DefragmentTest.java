@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.apply.CommandKind;
+import dev.rollcall.storage.apply.StateHash;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.file.Files;
@@ -68,21 +69,21 @@ class DefragmentTest {
 
     @Test
     void shrinksFileAndKeepsState() throws Exception {
-        int hash = member.state.stateHash();
+        int hash = StateHash.of(member.state);
         long before = member.file.sizeBytes();
         member.snapshots.defragment().get(30, TimeUnit.SECONDS);
         assertTrue(member.file.sizeBytes() < before / 2, () -> before + " to " + member.file.sizeBytes());
         assertEquals(List.of("state-2.db"), SnapshotInstallTest.stateFiles(member.path));
-        assertEquals(hash, member.state.stateHash());
+        assertEquals(hash, StateHash.of(member.state));
         member.put("more", "after");
         member.awaitFlushed();
-        hash = member.state.stateHash();
+        hash = StateHash.of(member.state);
         member.snapshots.defragment().get(30, TimeUnit.SECONDS);
-        assertEquals(hash, member.state.stateHash());
+        assertEquals(hash, StateHash.of(member.state));
         Path crashed = temp.resolve("crashed");
         DiskMember.copy(member.path, crashed);
         try (DiskMember again = new DiskMember(crashed)) {
-            assertEquals(hash, again.state.stateHash());
+            assertEquals(hash, StateHash.of(again.state));
             assertEquals(List.of("state-3.db"), SnapshotInstallTest.stateFiles(again.path));
         }
     }
@@ -128,10 +129,10 @@ class DefragmentTest {
         filled.get(30, TimeUnit.SECONDS);
         member.put("large", "v".repeat(1_000_000));
         await().until(() -> member.directory.space().isShort());
-        int hash = member.state.stateHash();
+        int hash = StateHash.of(member.state);
         member.snapshots.defragment().get(30, TimeUnit.SECONDS);
         member.awaitFlushed();
-        assertEquals(hash, member.state.stateHash());
+        assertEquals(hash, StateHash.of(member.state));
     }
 
     /** Operators compact and defragment in immediate succession on a full disk. */
@@ -166,7 +167,7 @@ class DefragmentTest {
 
     @Test
     void abortsWhenQueueIsCongested() throws Exception {
-        int hash = member.state.stateHash();
+        int hash = StateHash.of(member.state);
         SqliteState file = member.file;
         StateQueue congested = new StateQueue(() -> Long.MAX_VALUE, StateQueue.BYTES_MAX);
         congested.close();
@@ -177,7 +178,7 @@ class DefragmentTest {
         assertTrue(String.valueOf(aborted.getMessage()).contains("aborted"), aborted.getMessage());
         assertEquals(List.of("state-1.db"), SnapshotInstallTest.stateFiles(member.path));
         assertEquals("state-1.db", member.directory.stateFileName());
-        assertEquals(hash, member.state.stateHash());
+        assertEquals(hash, StateHash.of(member.state));
     }
 
     @Test

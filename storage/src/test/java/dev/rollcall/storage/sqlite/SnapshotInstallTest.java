@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.raft.core.SnapshotMeta;
 import dev.rollcall.storage.api.LeaseGrantRequest;
 import dev.rollcall.storage.apply.CommandKind;
+import dev.rollcall.storage.apply.StateHash;
 import dev.rollcall.storage.mvcc.StateReplacedException;
 import dev.rollcall.storage.sqlite.SnapshotCounts.Step;
 import java.io.IOException;
@@ -71,7 +72,7 @@ class SnapshotInstallTest {
     }
 
     private void assertHasSnapshot(DiskMember member) {
-        assertEquals(leader.state.stateHash(), member.state.stateHash());
+        assertEquals(StateHash.of(leader.state), StateHash.of(member.state));
         assertEquals("v".repeat(500) + 7, member.get("k7"));
         assertTrue(member.state.leases().contains(5));
     }

@@ -69,15 +69,6 @@ public final class GrpcChannel {
         return headers.add("content-type", "application/grpc").add("te", "trailers");
     }
 
-    /** A message with its gRPC prefix. */
-    public static byte[] framed(byte[] message) {
-        return Unpooled.buffer(PREFIX_BYTES + message.length)
-                .writeByte(0)
-                .writeInt(message.length)
-                .writeBytes(message)
-                .array();
-    }
-
     public EventLoop eventLoop() {
         return channel.eventLoop();
     }

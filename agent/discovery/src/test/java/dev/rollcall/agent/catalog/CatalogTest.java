@@ -220,6 +220,6 @@ class CatalogTest {
     }
 
     private VoterClient noVoter() {
-        return new VoterClient(vertx, () -> null, null, 1);
+        return new VoterClient(vertx, () -> null, null, 1, () -> null);
     }
 }

@@ -14,6 +14,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.channel.GrpcClient;
 import dev.rollcall.agent.channel.Target;
+import dev.rollcall.registry.fixture.GrpcMessages;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
@@ -367,7 +368,7 @@ class ClientLimitsTest {
     @Test
     void incompleteMessagesBeyondTheMemoryAreRefused() {
         int port = serve(100, 1_000, 35_000);
-        byte[] half = Arrays.copyOf(GrpcChannel.framed(TestService.put("k", 10_000)), 6_000);
+        byte[] half = Arrays.copyOf(GrpcMessages.framed(TestService.put("k", 10_000)), 6_000);
         for (int i = 0; i < 3; i++) {
             beginNonReading(port, TestService.PUT).write(half, false);
         }
@@ -397,7 +398,7 @@ class ClientLimitsTest {
     void incompleteMessagesHoldMemory() {
         int port = serve(100, 1_000, 1 << 20);
         ClientMemoryLimiter memory = server.memory();
-        byte[] message = GrpcChannel.framed(TestService.put("k", VALUE_BYTES));
+        byte[] message = GrpcMessages.framed(TestService.put("k", VALUE_BYTES));
         TestCall call = beginNonReading(port, TestService.PUT);
         call.write(Arrays.copyOfRange(message, 0, 3), false);
         call.write(Arrays.copyOfRange(message, 3, 50_000), false);

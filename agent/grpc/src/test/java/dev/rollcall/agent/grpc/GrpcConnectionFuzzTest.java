@@ -18,7 +18,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.rollcall.agent.channel.FrameChannel;
-import dev.rollcall.agent.channel.GrpcChannel;
+import dev.rollcall.registry.fixture.GrpcMessages;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
@@ -165,7 +165,7 @@ class GrpcConnectionFuzzTest {
                 add(CONTINUATION, END_HEADERS, id, Arrays.copyOfRange(block, cut, block.length));
             }
             byte[] message =
-                    GrpcChannel.framed(watches ? TestService.key("k") : TestService.put("k", random.nextInt(30_000)));
+                    GrpcMessages.framed(watches ? TestService.key("k") : TestService.put("k", random.nextInt(30_000)));
             for (int at = 0; at < message.length; ) {
                 noise(id);
                 int to = Math.min(message.length, at + 1 + random.nextInt(DEFAULT_MAX_FRAME_SIZE));

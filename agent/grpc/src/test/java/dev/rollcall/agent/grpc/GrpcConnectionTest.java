@@ -19,8 +19,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.grpc.RawConnection.Frame;
+import dev.rollcall.registry.fixture.GrpcMessages;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Flags;
@@ -116,7 +116,7 @@ class GrpcConnectionTest {
             client.send(HEADERS, PADDED | Http2Flags.PRIORITY, 1, padded);
             client.send(CONTINUATION, 0, 1, Arrays.copyOfRange(block, 3, 5));
             client.send(CONTINUATION, END_HEADERS, 1, Arrays.copyOfRange(block, 5, block.length));
-            byte[] message = GrpcChannel.framed(TestService.put("k", 300));
+            byte[] message = GrpcMessages.framed(TestService.put("k", 300));
             for (int at = 0; at < message.length; at++) {
                 client.send(DATA, PADDED, 1, (byte) 1, message[at], (byte) 0);
                 client.send(DATA, 0, 1);
@@ -189,7 +189,7 @@ class GrpcConnectionTest {
                     i -> i % 2 == 0
                             ? RawConnection.frame(HEADERS, END_HEADERS, i + 5, client.call(GET))
                             : RawConnection.frame(
-                                    DATA, END_STREAM, i + 4, GrpcChannel.framed(TestService.key("large"))));
+                                    DATA, END_STREAM, i + 4, GrpcMessages.framed(TestService.key("large"))));
             server.until("all gets are answered", () -> service.gets.get() == 8);
             hold.complete();
             server.until("the put is answered", () -> service.delayedResponses.get() == 1);
@@ -219,7 +219,7 @@ class GrpcConnectionTest {
         try (RawConnection client = connect()) {
             for (int id = 1; id < 200; id += 2) {
                 client.send(HEADERS, END_HEADERS, id, client.call(GET));
-                client.send(DATA, 0, id, GrpcChannel.framed(TestService.key("k")));
+                client.send(DATA, 0, id, GrpcMessages.framed(TestService.key("k")));
                 client.sendNumber(RST_STREAM, id, 8);
             }
             put(client, 201, "k", 1);
@@ -236,10 +236,10 @@ class GrpcConnectionTest {
     void framesOfAResetStreamAreIgnored() throws Exception {
         try (RawConnection client = connect()) {
             client.send(HEADERS, END_HEADERS, 1, client.call(WATCH));
-            client.send(DATA, 0, 1, GrpcChannel.framed(TestService.key("k")));
+            client.send(DATA, 0, 1, GrpcMessages.framed(TestService.key("k")));
             client.next(DATA);
             client.sendNumber(RST_STREAM, 1, 8);
-            client.send(DATA, 0, 1, GrpcChannel.framed(TestService.key("other")));
+            client.send(DATA, 0, 1, GrpcMessages.framed(TestService.key("other")));
             client.sendNumber(WINDOW_UPDATE, 1, 10);
             client.send(HEADERS, END_HEADERS | END_STREAM, 1, client.block(new DefaultHttp2Headers()));
             put(client, 3, "k", 1);
@@ -389,7 +389,7 @@ class GrpcConnectionTest {
         try (OutputStream gzip = new GZIPOutputStream(compressed)) {
             gzip.write(TestService.put("large", TestService.MAX_MESSAGE_BYTES - 100));
         }
-        byte[] message = GrpcChannel.framed(compressed.toByteArray());
+        byte[] message = GrpcMessages.framed(compressed.toByteArray());
         message[0] = 1;
         try (RawConnection client = connect();
                 RawConnection other = connect()) {

@@ -7,6 +7,7 @@ import static io.netty.handler.codec.http2.Http2FrameTypes.GO_AWAY;
 
 import dev.rollcall.agent.channel.FrameChannel;
 import dev.rollcall.agent.channel.GrpcChannel;
+import dev.rollcall.registry.fixture.GrpcMessages;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -129,7 +130,7 @@ final class RawConnection extends FrameChannel.Listener implements AutoCloseable
 
     /** Sends the only message of a call, and ends the stream. */
     void sendMessage(int stream, byte[] body) throws IOException {
-        byte[] message = GrpcChannel.framed(body);
+        byte[] message = GrpcMessages.framed(body);
         for (int at = 0; at < message.length; at += DEFAULT_MAX_FRAME_SIZE) {
             int to = Math.min(message.length, at + DEFAULT_MAX_FRAME_SIZE);
             send(DATA, to == message.length ? END_STREAM : 0, stream, Arrays.copyOfRange(message, at, to));

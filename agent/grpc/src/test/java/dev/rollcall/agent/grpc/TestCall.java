@@ -3,6 +3,7 @@ package dev.rollcall.agent.grpc;
 import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.channel.ResponseListener;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.GrpcMessages;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.handler.codec.http2.Http2Headers;
@@ -31,7 +32,7 @@ final class TestCall implements ResponseListener {
 
     /** Sends the only message of the request. */
     TestCall send(byte[] message) {
-        return write(GrpcChannel.framed(message), true);
+        return write(GrpcMessages.framed(message), true);
     }
 
     /** Sends bytes, and waits until flow control has allowed them or the call has ended. */

@@ -164,7 +164,8 @@ public final class Member {
                 new PeerTls(config.peerTls(), config.peerAddresses(), this::knownPeerUrls),
                 bindings(files.log()),
                 table,
-                new PeerInbox(consensus, this::proposer, this::leaseClock, () -> removal, events));
+                new PeerInbox(consensus, this::proposer, this::leaseClock, () -> removal, events),
+                Peers.HANDSHAKE_TIMEOUT_MS);
         this.reads = new LinearizableReads(timeoutMs, consensus, applyLoop);
         this.proposals = new Proposals(self, timeoutMs, heap.commandBytes(), consensus, peers, info, responseMemory);
         this.leaseRouter = new LeaseRouter(timeoutMs, consensus, peers, reads, leases);

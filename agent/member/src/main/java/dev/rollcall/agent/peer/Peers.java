@@ -62,7 +62,7 @@ public final class Peers implements PeerCalls {
      */
     private static final long REMOVED_LINGER_MS = 1_000;
 
-    private static final long HANDSHAKE_TIMEOUT_MS = 3_000;
+    public static final long HANDSHAKE_TIMEOUT_MS = 3_000;
     /** Time limit of an accepted connection with TLS for both handshakes, as in etcd. */
     private static final long TLS_HANDSHAKE_TIMEOUT_MS = 10_000;
     /** Interval at which the URLs of members with outdated entries in the member list are forwarded. */
@@ -139,18 +139,8 @@ public final class Peers implements PeerCalls {
         }
     }
 
-    public Peers(
-            Vertx vertx,
-            PeerIdentity identity,
-            PeerTls tls,
-            DirectoryBindings bindings,
-            LocalMembers members,
-            PeerEvents events) {
-        this(vertx, identity, tls, bindings, members, events, HANDSHAKE_TIMEOUT_MS);
-    }
-
     /** @param handshakeTimeoutMs time limit for the handshake of an accepted connection */
-    Peers(
+    public Peers(
             Vertx vertx,
             PeerIdentity identity,
             PeerTls tls,

@@ -94,7 +94,12 @@ class XdsStreamTest {
         XdsService xds = new XdsService(
                 vertx,
                 table,
-                new Catalog(vertx, table, false, 10_000, new VoterClient(vertx, () -> null, null, Catalog.MAX_QUERIES)),
+                new Catalog(
+                        vertx,
+                        table,
+                        false,
+                        10_000,
+                        new VoterClient(vertx, () -> null, null, Catalog.MAX_QUERIES, () -> null)),
                 TestGate.of(vertx, backend),
                 limits);
         ReadinessGate gate = new ReadinessGate();

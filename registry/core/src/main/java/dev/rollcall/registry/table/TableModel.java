@@ -142,13 +142,9 @@ final class TableModel {
         return fits;
     }
 
-    /** Begins a list. The content stays as it is until {@link #replace}. */
-    Load load() {
-        return load(null, false);
-    }
-
     /**
      * Begins a list of one service, or of all if it is null. It has to be cancelled, or to replace the content.
+     * The content stays as it is until {@link #replace}.
      *
      * @param stale whether it is read from one member, without a quorum
      */

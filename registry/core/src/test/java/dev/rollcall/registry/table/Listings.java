@@ -9,7 +9,7 @@ final class Listings {
 
     /** See {@link TableModel#replace}. */
     static Set<String> replace(TableModel model, Listing listing, boolean wasConfirmed) {
-        TableModel.Load load = model.load();
+        TableModel.Load load = model.load(null, false);
         listing.pairs().forEach(load::add);
         return model.replace(load, listing.revision(), wasConfirmed);
     }

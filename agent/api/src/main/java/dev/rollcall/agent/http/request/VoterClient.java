@@ -50,12 +50,8 @@ public final class VoterClient {
     /**
      * @param member returns the endpoint that is in use; null if there is none
      * @param tls certificates for the members
+     * @param token returns that of this agent, for voters whose lookups need read permission
      */
-    public VoterClient(Vertx vertx, Supplier<@Nullable String> member, @Nullable TlsCredentials tls, int maxRequests) {
-        this(vertx, member, tls, maxRequests, () -> null);
-    }
-
-    /** @param token returns that of this agent, for voters whose lookups need read permission */
     public VoterClient(
             Vertx vertx,
             Supplier<@Nullable String> member,

@@ -104,7 +104,11 @@ final class ConsulFixture implements AutoCloseable {
                         ? EndpointTable.withProtection(vertx, store, HostLookup.system(vertx))
                         : new EndpointTable(vertx, store));
         catalog = new Catalog(
-                vertx, registry.table(), true, 10_000, new VoterClient(vertx, () -> null, null, Catalog.MAX_QUERIES));
+                vertx,
+                registry.table(),
+                true,
+                10_000,
+                new VoterClient(vertx, () -> null, null, Catalog.MAX_QUERIES, () -> null));
         JsonArray members = new JsonArray()
                 .add(new JsonObject()
                         .put("name", "m1")

@@ -104,7 +104,7 @@ final class DiscoveryFixture implements AutoCloseable {
                 registry.table(),
                 filters,
                 10_000,
-                new VoterClient(vertx, () -> null, null, Catalog.MAX_QUERIES));
+                new VoterClient(vertx, () -> null, null, Catalog.MAX_QUERIES, () -> null));
         DnsResolver dns = new DnsResolver(new DnsZone(DnsZone.DEFAULT_DOMAIN), registry.table(), 0);
         routes = new DiscoveryRoutes(
                 registry,

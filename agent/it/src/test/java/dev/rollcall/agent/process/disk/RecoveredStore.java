@@ -88,7 +88,7 @@ final class RecoveredStore {
                         .filter(entry -> entry.index() > state.applied())
                         .forEach(state::apply);
                 assertEquals(recovered.lastIndex(), state.applied());
-                assertEquals(hashes.get(state.applied()), state.stateHash(), "at entry " + state.applied());
+                assertEquals(hashes.get(state.applied()), stateHash(state), "at entry " + state.applied());
                 assertTrue(
                         state.kv().revision() >= acknowledgedRevision,
                         () -> "revision " + state.kv().revision() + ", acknowledged " + acknowledgedRevision);
@@ -108,7 +108,7 @@ final class RecoveredStore {
             return;
         }
         Generation next = snapshot.complete(opened, log, file, state);
-        assertEquals(hashes.get(snapshot.index()), next.state().stateHash(), "the snapshot");
+        assertEquals(hashes.get(snapshot.index()), stateHash(next.state()), "the snapshot");
         next.file().close();
         completed++;
     }
@@ -126,7 +126,7 @@ final class RecoveredStore {
         if (known == null) {
             known = ReplicatedState.recover(new EmptyStateImage(), row -> null, StateLimits.DEFAULTS);
             known.bootstrap(log.initialMembers());
-            hashes.put(0L, known.stateHash());
+            hashes.put(0L, stateHash(known));
             reference = known;
             applyToReference(known, others);
         }
@@ -137,7 +137,7 @@ final class RecoveredStore {
         for (Entry entry : entries) {
             if (entry.index() > known.applied()) {
                 known.apply(entry);
-                hashes.put(known.applied(), known.stateHash());
+                hashes.put(known.applied(), stateHash(known));
             }
         }
     }
@@ -166,5 +166,18 @@ final class RecoveredStore {
     public String toString() {
         return "state file behind the log: " + behind + ", log truncated: " + truncated + ", snapshot installed: "
                 + installed + ", snapshot received again: " + completed;
+    }
+
+    /** Equal for equal states, within one JVM. */
+    private static int stateHash(ReplicatedState state) {
+        return List.of(
+                        state.kv().hashKv(0),
+                        state.leases().rows(),
+                        state.alarms().rows(),
+                        state.members().rows(),
+                        state.members().removed(),
+                        state.auth().rows().hashCode())
+                .toString()
+                .hashCode();
     }
 }

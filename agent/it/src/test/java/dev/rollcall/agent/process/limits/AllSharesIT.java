@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.LongTest;
@@ -14,6 +13,7 @@ import dev.rollcall.agent.process.Store;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.agent.xds.XdsProto.DiscoveryRequest;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.GrpcMessages;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.RangeRequest;
@@ -193,7 +193,7 @@ class AllSharesIT {
                     .setTypeUrl("type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment");
             for (int i = 100 * stream; i < 100 * (stream + 1); i++) {
                 xds.addResourceNames("s" + i);
-                watches.writeBytes(GrpcChannel.framed(WatchRequest.newBuilder()
+                watches.writeBytes(GrpcMessages.framed(WatchRequest.newBuilder()
                         .setCreateRequest(WatchCreateRequest.newBuilder().setKey(Store.bytes("idle/" + i)))
                         .build()
                         .toByteArray()));
@@ -201,7 +201,7 @@ class AllSharesIT {
             Await.value(clients.write(EtcdMethod.WATCH, Map.of(), watches.toByteArray(), false)
                     .otherwiseEmpty());
             Await.value(
-                    clients.write(ADS, Map.of(), GrpcChannel.framed(xds.build().toByteArray()), false)
+                    clients.write(ADS, Map.of(), GrpcMessages.framed(xds.build().toByteArray()), false)
                             .otherwiseEmpty());
         }
         Await.until("xDS streams are refused", () -> clients.closedCalls() > 0);

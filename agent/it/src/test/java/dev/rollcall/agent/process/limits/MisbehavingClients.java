@@ -6,6 +6,7 @@ import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.channel.GrpcClient;
 import dev.rollcall.agent.channel.ResponseListener;
 import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.registry.fixture.GrpcMessages;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.vertx.core.Future;
@@ -40,7 +41,7 @@ final class MisbehavingClients implements AutoCloseable, ResponseListener {
     /** Sends a request and never reads the response. Completes when the request is sent. */
     Future<?> send(EtcdMethod method, MessageLite message) {
         boolean last = method.kind() != EtcdMethod.Kind.STREAM;
-        return write(method, Map.of(), GrpcChannel.framed(message.toByteArray()), last);
+        return write(method, Map.of(), GrpcMessages.framed(message.toByteArray()), last);
     }
 
     /** Opens a call with additional headers, and sends these bytes. Fails if the call ends before they are sent. */

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.EndpointClient;
@@ -15,6 +14,7 @@ import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.BackgroundClient;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.GrpcMessages;
 import dev.rollcall.storage.api.LeaseGrantRequest;
 import dev.rollcall.storage.api.LeaseKeepAliveRequest;
 import dev.rollcall.storage.api.PutRequest;
@@ -300,7 +300,7 @@ class OverloadIT {
                 .setKey(ByteString.copyFromUtf8("half"))
                 .setValue(ByteString.copyFrom(new byte[1_500_000]))
                 .build();
-        byte[] half = Arrays.copyOf(GrpcChannel.framed(put.toByteArray()), 1_400_000);
+        byte[] half = Arrays.copyOf(GrpcMessages.framed(put.toByteArray()), 1_400_000);
         try (BackgroundClient wellBehaved = new BackgroundClient(agent.clientPort())) {
             try (MisbehavingClients misbehaving = new MisbehavingClients(agent.clientPort(), 1, 1 << 16)) {
                 List<Future<?>> started = new ArrayList<>();

@@ -183,6 +183,7 @@ final class KvFixture implements AutoCloseable {
     }
 
     Catalog catalog() {
-        return new Catalog(vertx, table, false, 0, new VoterClient(vertx, () -> null, null, Catalog.MAX_QUERIES));
+        return new Catalog(
+                vertx, table, false, 0, new VoterClient(vertx, () -> null, null, Catalog.MAX_QUERIES, () -> null));
     }
 }
