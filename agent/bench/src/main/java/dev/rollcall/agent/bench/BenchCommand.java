@@ -156,9 +156,7 @@ public final class BenchCommand implements ExternalCommand {
 
         @Override
         void validate() {
-            if (reads < 0 || reads > 100) {
-                throw usage("--reads: 0 to 100 expected, not " + reads);
-            }
+            refuseIf(reads < 0 || reads > 100, "--reads: 0 to 100 expected, not " + reads);
         }
 
         @Override

@@ -26,9 +26,7 @@ final class CatalogCommand extends ServersCommand {
     void validate() {
         int before = 0;
         for (int size : instances) {
-            if (size <= before || size > MAX_INSTANCES) {
-                throw usage("--instances: ascending numbers up to 1,000,000 expected");
-            }
+            refuseIf(size <= before || size > MAX_INSTANCES, "--instances: ascending numbers up to 1,000,000 expected");
             before = size;
         }
     }

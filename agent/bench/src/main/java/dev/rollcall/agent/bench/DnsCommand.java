@@ -23,9 +23,7 @@ final class DnsCommand extends ServersCommand {
 
     @Override
     void validate() {
-        if (rounds < 1 || seconds < 1) {
-            throw usage("--rounds and --seconds: 1 or more expected");
-        }
+        refuseIf(rounds < 1 || seconds < 1, "--rounds and --seconds: 1 or more expected");
     }
 
     @Override

@@ -26,12 +26,8 @@ final class LeaseExpiryCommand extends LoadCommand {
 
     @Override
     void validate() {
-        if (total < 1 || total > MAX_LEASES) {
-            throw usage("--total: 1 to " + MAX_LEASES + " leases expected, not " + total);
-        }
-        if (rate == 0) {
-            throw usage("--rate: more than 0 expected");
-        }
+        refuseIf(total < 1 || total > MAX_LEASES, "--total: 1 to " + MAX_LEASES + " leases expected, not " + total);
+        refuseIf(rate == 0, "--rate: more than 0 expected");
     }
 
     @Override

@@ -80,9 +80,7 @@ abstract class LoadCommand extends RemoteCommand {
         }
         List<Endpoint> endpoints = endpoints();
         TlsCredentials tls = tls();
-        if (tls == null && endpoints.stream().anyMatch(Endpoint::tls)) {
-            throw usage("endpoints with https need --cacert");
-        }
+        refuseIf(tls == null && endpoints.stream().anyMatch(Endpoint::tls), "endpoints with https need --cacert");
         try (GrpcClient client = new GrpcClient(threads, tls);
                 ConnectionPool pool = ConnectionPool.connect(client, endpoints, conns)) {
             return run(pool, options).failed() == 0 ? 0 : 1;

@@ -25,9 +25,7 @@ final class PermissionsCommand extends ServersCommand {
 
     @Override
     void validate() {
-        if (rounds < 1 || seconds < 1) {
-            throw usage("--rounds and --seconds must be at least 1");
-        }
+        refuseIf(rounds < 1 || seconds < 1, "--rounds and --seconds must be at least 1");
     }
 
     @Override

@@ -77,8 +77,6 @@ abstract class ServersCommand extends BaseCommand implements Callable<Integer> {
     }
 
     final void requireRange(String option, int value, int max) {
-        if (value < 1 || value > max) {
-            throw usage(option + ": 1 to " + max + " expected, not " + value);
-        }
+        refuseIf(value < 1 || value > max, option + ": 1 to " + max + " expected, not " + value);
     }
 }

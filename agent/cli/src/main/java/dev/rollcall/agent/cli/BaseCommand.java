@@ -22,6 +22,13 @@ public abstract class BaseCommand {
         return spec.commandLine().getErr();
     }
 
+    /** Throws a usage error if the options are invalid. */
+    protected final void refuseIf(boolean invalid, String message) {
+        if (invalid) {
+            throw usage(message);
+        }
+    }
+
     /** Creates a usage error. */
     protected final ParameterException usage(String message) {
         return new ParameterException(spec.commandLine(), message);

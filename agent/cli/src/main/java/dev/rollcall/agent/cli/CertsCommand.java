@@ -91,9 +91,7 @@ final class CertsCommand {
             for (String user : users) {
                 check(user, "[A-Za-z0-9@._-]+", "a user name of letters, digits, '@', '.', '_' and '-'");
             }
-            if (days < 1) {
-                throw usage("--days must be at least 1");
-            }
+            refuseIf(days < 1, "--days must be at least 1");
             Set<String> names = new LinkedHashSet<>(hosts);
             names.addAll(LOCAL);
             Validity validity = Validity.of(Duration.ofDays(days));
@@ -121,9 +119,7 @@ final class CertsCommand {
         }
 
         private void check(String value, String pattern, String expected) {
-            if (!value.matches(pattern)) {
-                throw usage("'" + value + "' is not " + expected);
-            }
+            refuseIf(!value.matches(pattern), "'" + value + "' is not " + expected);
         }
 
         private void print(TlsSettings.KeyFiles files, String use) {

@@ -58,12 +58,8 @@ final class DoctorCommand extends RemoteCommand {
 
     @Override
     public Integer call() throws InterruptedException {
-        if (!upgrading && (agent != null || allowDrained)) {
-            throw usage("--agent and --allow-drained need --upgrading");
-        }
-        if (version != null && agent == null) {
-            throw usage("--agent-version needs --agent");
-        }
+        refuseIf(!upgrading && (agent != null || allowDrained), "--agent and --allow-drained need --upgrading");
+        refuseIf(version != null && agent == null, "--agent-version needs --agent");
         Predicate<CheckOutcome> decisive = upgrading ? UpgradeGate::isDecisive : CheckOutcome::isDecisive;
         List<CheckOutcome> checks = examine();
         if (json()) {

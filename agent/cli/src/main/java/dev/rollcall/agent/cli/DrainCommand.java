@@ -63,15 +63,9 @@ final class DrainCommand extends RemoteCommand {
 
     @Override
     public Integer call() {
-        if (wait && undo) {
-            throw usage("--wait and --undo contradict each other");
-        }
-        if (undo && override.hasEnd()) {
-            throw usage("--undo takes no --for or --until");
-        }
-        if (service == null && id != null) {
-            throw usage("--id needs the name of the service");
-        }
+        refuseIf(wait && undo, "--wait and --undo contradict each other");
+        refuseIf(undo && override.hasEnd(), "--undo takes no --for or --until");
+        refuseIf(service == null && id != null, "--id needs the name of the service");
         JsonObject request = override.request(this).put("drain", !undo);
         InstanceName name = service == null ? null : InstanceName.parse(this, service, id);
         if (untilRestart && (undo || override.isGiven() || (name != null && name.hasId()))) {

@@ -31,9 +31,7 @@ final class HandoverCommand extends RemoteCommand {
     @Override
     public Integer call() {
         requireOneAgent();
-        if (undo && duration != null) {
-            throw usage("--undo takes no --for");
-        }
+        refuseIf(undo && duration != null, "--undo takes no --for");
         JsonObject request = duration != null ? JsonObject.of("for", duration) : JsonObject.of("undo", undo);
         JsonReader result;
         try {

@@ -51,9 +51,7 @@ final class HistoryCommand extends RemoteCommand {
 
     @Override
     public Integer call() {
-        if (limit < 1) {
-            throw usage("--limit must be at least 1");
-        }
+        refuseIf(limit < 1, "--limit must be at least 1");
         AgentHttp http = agentHttp();
         JsonReader history = read(http, Labels.of(service), event -> true);
         // A registered name has a history even if it has no instances.

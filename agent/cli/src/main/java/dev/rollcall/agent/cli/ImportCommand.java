@@ -180,9 +180,7 @@ final class ImportCommand {
             boolean https = "https://".equalsIgnoreCase(scheme)
                     || isOn("CONSUL_HTTP_SSL", false)
                     || (scheme == null && tlsOptions);
-            if (tlsOptions && !https) {
-                throw usage("the TLS options need an https URL in --from");
-            }
+            refuseIf(tlsOptions && !https, "the TLS options need an https URL in --from");
             String host =
                     parts.group(2).matches(".*:\\d+") ? parts.group(2) : parts.group(2) + (https ? ":443" : ":80");
             String authorities = given(ca, "CONSUL_CACERT");
@@ -213,9 +211,7 @@ final class ImportCommand {
             String secret =
                     file != null ? PasswordFile.read(Path.of(file)).strip() : given(consulToken, "CONSUL_HTTP_TOKEN");
             if (secret != null) {
-                if (!secret.matches("[!-~]+")) {
-                    throw usage("the token of Consul is not one word: use its SecretID");
-                }
+                refuseIf(!secret.matches("[!-~]+"), "the token of Consul is not one word: use its SecretID");
                 headers.put("X-Consul-Token", secret);
             }
             String login = given(null, "CONSUL_HTTP_AUTH");

@@ -15,9 +15,7 @@ record InstanceName(String service, String id) {
     /** Accepts {@code SERVICE}, {@code SERVICE ID} and {@code SERVICE/ID}. Anything else is a usage error of the command. */
     static InstanceName parse(RemoteCommand command, String name, @Nullable String id) {
         String[] parts = (id == null ? name : name + "/" + id).split("/", -1);
-        if (parts.length > 2) {
-            throw command.usage("name the instance once: as SERVICE/ID, or with a separate ID");
-        }
+        command.refuseIf(parts.length > 2, "name the instance once: as SERVICE/ID, or with a separate ID");
         for (String part : parts) {
             // An unset variable of a script must not select all instances, and dots would change the path of the
             // request.
@@ -31,9 +29,7 @@ record InstanceName(String service, String id) {
     /** Like {@link #parse}, for a command that takes no ID. */
     static InstanceName ofService(RemoteCommand command, String service) {
         InstanceName name = parse(command, service, null);
-        if (name.hasId()) {
-            throw command.usage(command.name() + " is for a service, not for an instance: omit /" + name.id());
-        }
+        command.refuseIf(name.hasId(), command.name() + " is for a service, not for an instance: omit /" + name.id());
         return name;
     }
 

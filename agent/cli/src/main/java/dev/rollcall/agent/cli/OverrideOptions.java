@@ -29,9 +29,7 @@ final class OverrideOptions {
 
     /** Returns the fields of the request. An invalid option is a usage error of the command. */
     JsonObject request(RemoteCommand command) {
-        if (duration != null && until != null) {
-            throw command.usage("--for and --until contradict each other");
-        }
+        command.refuseIf(duration != null && until != null, "--for and --until contradict each other");
         JsonObject request = new JsonObject();
         if (reason != null) {
             request.put("reason", reason);

@@ -109,12 +109,8 @@ final class RegisterCommand extends RemoteCommand {
         JsonObject entries = new JsonObject();
         for (String entry : meta) {
             String[] parts = entry.split("=", 2);
-            if (parts.length < 2) {
-                throw usage("--meta: '" + entry + "' is not KEY=VALUE");
-            }
-            if (entries.containsKey(parts[0])) {
-                throw usage("--meta: the key '" + parts[0] + "' is given twice");
-            }
+            refuseIf(parts.length < 2, "--meta: '" + entry + "' is not KEY=VALUE");
+            refuseIf(entries.containsKey(parts[0]), "--meta: the key '" + parts[0] + "' is given twice");
             entries.put(parts[0], parts[1]);
         }
         return entries;

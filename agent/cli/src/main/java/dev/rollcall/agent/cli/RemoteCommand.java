@@ -165,9 +165,7 @@ public abstract class RemoteCommand extends BaseCommand implements Callable<Inte
     }
 
     final void requireOneAgent() {
-        if (endpoints().size() != 1) {
-            throw usage(name() + " needs exactly one agent: set --endpoints");
-        }
+        refuseIf(endpoints().size() != 1, name() + " needs exactly one agent: set --endpoints");
     }
 
     /** Returns a variable of the environment; empty if it is not set. */
@@ -181,9 +179,7 @@ public abstract class RemoteCommand extends BaseCommand implements Callable<Inte
     }
 
     final void requireNotNegative(String option, long value) {
-        if (value < 0) {
-            throw usage(option + " must not be negative");
-        }
+        refuseIf(value < 0, option + " must not be negative");
     }
 
     /** For options that etcd reads as not set if they are negative. */

@@ -49,9 +49,7 @@ final class SetCommand extends RemoteCommand {
     @Override
     public Integer call() {
         InstanceName instance = InstanceName.parse(this, service, id);
-        if (!instance.hasId()) {
-            throw usage("name an instance: rollcall instances " + instance + " lists the IDs");
-        }
+        refuseIf(!instance.hasId(), "name an instance: rollcall instances " + instance + " lists the IDs");
         JsonObject request = request();
         AgentHttp http = agentHttp();
         String path = instance.requireWhole(http).path() + "/override";
@@ -64,9 +62,7 @@ final class SetCommand extends RemoteCommand {
     }
 
     private JsonObject request() {
-        if (noTags && !tags.isEmpty()) {
-            throw usage("--tag and --no-tags contradict each other");
-        }
+        refuseIf(noTags && !tags.isEmpty(), "--tag and --no-tags contradict each other");
         JsonObject request = override.request(this);
         if (weight != null) {
             request.put("weight", weight);
@@ -74,12 +70,8 @@ final class SetCommand extends RemoteCommand {
         if (noTags || !tags.isEmpty()) {
             request.put("tags", new JsonArray(tags));
         }
-        if (reset && !Set.of("reason").containsAll(request.fieldNames())) {
-            throw usage("--reset takes no other change");
-        }
-        if (!reset && request.isEmpty()) {
-            throw usage("give --weight, --tag or --reset");
-        }
+        refuseIf(reset && !Set.of("reason").containsAll(request.fieldNames()), "--reset takes no other change");
+        refuseIf(!reset && request.isEmpty(), "give --weight, --tag or --reset");
         return request;
     }
 

@@ -47,15 +47,11 @@ final class SplitCommand extends RemoteCommand {
 
     @Override
     public Integer call() {
-        if (reset && !shares.isEmpty()) {
-            throw usage("--reset takes no shares");
-        }
+        refuseIf(reset && !shares.isEmpty(), "--reset takes no shares");
         if (service == null ? reset : SHARE.matcher(service).matches()) {
             throw usage("name the service first, as in rollcall split web canary=10");
         }
-        if (force && shares.isEmpty()) {
-            throw usage("--force needs shares, such as canary=10");
-        }
+        refuseIf(force && shares.isEmpty(), "--force needs shares, such as canary=10");
         if (service == null) {
             list();
         } else {
