@@ -788,6 +788,18 @@
       </modules>
     </profile>
     <profile>
+      <!-- The starter for Spring Boot. A build without tests includes it only with -Pspring. -->
+      <id>spring</id>
+      <activation>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <modules>
+        <module>registry/spring</module>
+      </modules>
+    </profile>
+    <profile>
       <!-- The native executable, in deploy/target/native. With "dist", also its archive and its image. -->
       <id>native</id>
       <modules>

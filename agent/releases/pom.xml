@@ -67,6 +67,20 @@
       </exclusions>
     </dependency>
     <dependency>
+      <!-- Only makes this module the last one. -->
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-spring-boot-starter</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>com.github.siom79.japicmp</groupId>
       <artifactId>japicmp</artifactId>
       <version>${japicmp.version}</version>

@@ -1,0 +1,49 @@
+package dev.rollcall.spring;
+
+import dev.rollcall.client.Endpoint;
+import dev.rollcall.client.NoEndpointsException;
+import dev.rollcall.client.Rollcall;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.cloud.client.ServiceInstance;
+
+/**
+ * The lookups of the {@link Rollcall} client, as Spring Cloud expects them.
+ *
+ * <p>A failed lookup is logged and gives an empty list. An error would keep Spring from asking the other discovery
+ * clients, and would make a gateway with a discovery locator drop its configured routes too.
+ */
+final class Lookups {
+    private static final Log LOG = LogFactory.getLog(Lookups.class);
+
+    private final Rollcall rollcall;
+
+    Lookups(Rollcall rollcall) {
+        this.rollcall = rollcall;
+    }
+
+    CompletableFuture<List<Endpoint>> endpoints(String target) {
+        try {
+            return rollcall.lookup(target).exceptionally(failure -> empty(target, failure));
+        } catch (IllegalArgumentException | NoEndpointsException refused) {
+            return CompletableFuture.completedFuture(empty(target, refused));
+        }
+    }
+
+    CompletableFuture<List<ServiceInstance>> instances(String target) {
+        return endpoints(target).thenApply(endpoints -> EndpointInstance.listOf(target, endpoints));
+    }
+
+    CompletableFuture<List<String>> services() {
+        return rollcall.services().exceptionally(failure -> empty("the list of services", failure));
+    }
+
+    private static <T> List<T> empty(String what, Throwable failure) {
+        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        LOG.warn("Rollcall cannot look up " + what + ": " + cause);
+        return List.of();
+    }
+}

@@ -1,0 +1,61 @@
+package dev.rollcall.spring;
+
+import dev.rollcall.client.Rollcall;
+import dev.rollcall.client.RollcallBuilder;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
+
+/** Creates the {@link Rollcall} client, and registers the application with it. */
+@AutoConfiguration
+@ConditionalOnBooleanProperty(name = "rollcall.enabled", matchIfMissing = true)
+@EnableConfigurationProperties(RollcallProperties.class)
+@Lazy(false)
+public class RollcallAutoConfiguration {
+    @Bean
+    @ConditionalOnMissingBean
+    Rollcall rollcall(RollcallProperties properties, Environment environment) {
+        RollcallBuilder builder = Rollcall.builder()
+                .agents(properties.agents().toArray(String[]::new))
+                .zone(properties.effectiveZone(environment))
+                .firstListTimeout(properties.firstListTimeout())
+                .maxTargets(properties.maxTargets());
+        if (properties.token() != null && !properties.token().isEmpty()) {
+            builder.token(properties.token());
+        }
+        if (properties.caFile() != null) {
+            builder.caFile(properties.caFile().toPath());
+        }
+        if (properties.certFile() != null && properties.keyFile() != null) {
+            builder.certificate(
+                    properties.certFile().toPath(), properties.keyFile().toPath());
+        }
+        if (properties.cacheDirectory() != null) {
+            builder.cacheDirectory(properties.cacheDirectory().toPath());
+        }
+        return builder.build();
+    }
+
+    @Bean
+    @ConditionalOnBooleanProperty(
+            name = {
+                "rollcall.registration.enabled",
+                "spring.cloud.discovery.enabled",
+                "spring.cloud.service-registry.auto-registration.enabled"
+            },
+            matchIfMissing = true)
+    AutoRegistration rollcallRegistration(
+            Rollcall rollcall,
+            RollcallProperties properties,
+            ApplicationContext context,
+            ApplicationAvailability availability) {
+        return new AutoRegistration(
+                rollcall, new LocalInstance(properties.registration(), context), context, availability);
+    }
+}
