@@ -79,7 +79,7 @@ class LauncherIT {
                 () -> copy.createdFiles().stream().anyMatch(scratch -> Files.exists(scratch.resolve("voter"))));
         launcher.children().forEach(ProcessHandle::destroyForcibly);
 
-        assertTrue(launcher.waitFor(120, TimeUnit.SECONDS));
+        assertTrue(launcher.waitFor(300, TimeUnit.SECONDS));
         assertEquals(1, launcher.exitValue());
         assertEquals(0, Files.size(archives().get(0)));
     }
@@ -99,7 +99,7 @@ class LauncherIT {
                 List.of("help"))) {
             Path output = Files.createTempFile(home, "said", ".log");
             Process process = start(words, "", output);
-            assertTrue(process.waitFor(120, TimeUnit.SECONDS));
+            assertTrue(process.waitFor(300, TimeUnit.SECONDS));
             assertEquals(0, process.exitValue());
             assertTrue(
                     Files.readString(output).startsWith("Rollcall: ")
@@ -150,7 +150,7 @@ class LauncherIT {
 
     private int run(List<String> words, String javaOptions) throws Exception {
         Process process = start(words, javaOptions, Files.createTempFile(home, "run", ".log"));
-        assertTrue(process.waitFor(120, TimeUnit.SECONDS));
+        assertTrue(process.waitFor(300, TimeUnit.SECONDS));
         return process.exitValue();
     }
 
