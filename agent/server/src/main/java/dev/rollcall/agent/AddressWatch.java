@@ -1,6 +1,5 @@
 package dev.rollcall.agent;
 
-import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.member.Member;
 import dev.rollcall.agent.net.HostAddress;
@@ -45,7 +44,7 @@ final class AddressWatch {
             lastAddress = address;
             listener.accept(address);
         }
-        if (!warned && servesThisHostOnly() && clusterHasOtherHosts()) {
+        if (!warned && servesThisHostOnly() && !member.address().otherHosts().isEmpty()) {
             warned = true;
             log.warn(
                     "the client port listens on {} only, which clients on other hosts cannot reach: set"
@@ -56,13 +55,5 @@ final class AddressWatch {
 
     private boolean servesThisHostOnly() {
         return config.listen().clientUrls().stream().allMatch(url -> HostAddress.isLoopback(url.host()));
-    }
-
-    private boolean clusterHasOtherHosts() {
-        long self = member.info().memberId();
-        return member.state().members().rows().stream()
-                .filter(row -> row.id() != self)
-                .flatMap(row -> row.peerUrls().stream())
-                .anyMatch(url -> !HostAddress.isLoopback(HttpUrl.of(url).host()));
     }
 }

@@ -19,8 +19,8 @@ import dev.rollcall.agent.grpc.ServerTransport;
 import dev.rollcall.agent.http.BackendHealth;
 import dev.rollcall.agent.http.DiagnosticsRoutes;
 import dev.rollcall.agent.http.LookupShortcut;
+import dev.rollcall.agent.http.MemberList;
 import dev.rollcall.agent.http.OperatorRoutes;
-import dev.rollcall.agent.http.StartupHandler;
 import dev.rollcall.agent.http.gateway.GatewayRoutes;
 import dev.rollcall.agent.join.ClusterDiscovery;
 import dev.rollcall.agent.log.MonitorRoute;
@@ -109,8 +109,7 @@ public final class Agent {
      *
      * @param own executes the calls of this agent itself
      */
-    private record Components(
-            AgentRole role, Backend own, BackendHealth health, StatusProbes probes, Discovery discovery) {}
+    private record Components(AgentRole role, BackendHealth health, StatusProbes probes, Discovery discovery) {}
 
     private Agent(AgentConfig config, boolean configuredVoter) {
         this.configuredVoter = configuredVoter;
@@ -147,7 +146,7 @@ public final class Agent {
         limits.clients(connections, memory);
         limits.log();
         this.page = new WebPageRoutes(config.listen().uiWrites());
-        this.httpHandler = new StartupHandler(vertx, metrics, this::progress, router -> {
+        this.httpHandler = OperatorRoutes.starting(vertx, metrics, this::progress, router -> {
             GatewayRoutes.mountStarting(router, this::progress);
             page.mountOn(router);
         });
@@ -218,7 +217,7 @@ public final class Agent {
         Discovery discovery = new Discovery(vertx, config, metrics, dns, ownAddresses, role, probes, connections.max());
         Backend own = discovery.ownBackend();
         BackendHealth health = new BackendHealth(own, role, HEALTH_TIMEOUT, recovery::text, discovery::checkProblem);
-        return new Components(role, own, health, probes, discovery);
+        return new Components(role, health, probes, discovery);
     }
 
     private void addressChanged(Discovery discovery, @Nullable String address) {
@@ -361,7 +360,7 @@ public final class Agent {
     private void announceReady(Components created, long progressTimer) {
         created.health().read(true).onComplete(read -> {
             boolean learner = read.failed()
-                    && created.health().holdsStore()
+                    && created.role().holdsStore()
                     && EtcdError.NOT_SUPPORTED_FOR_LEARNER.matches(read.cause());
             if ((read.failed() && !learner) || !created.role().isPublished()) {
                 vertx.setTimer(readyChecks.nextDelayMs(), id -> announceReady(created, progressTimer));
@@ -380,11 +379,8 @@ public final class Agent {
     private Handler<HttpServerRequest> router(
             Components created, GatewayRoutes gateway, DiagnosticsRoutes diagnostics) {
         Router router = Router.router(vertx);
-        OperatorRoutes.mount(
-                vertx,
-                router,
-                new OperatorRoutes.Parts(
-                        config.hostNames(), created.health(), metrics, created.own(), created.probes()));
+        MemberList members = new MemberList(created.discovery().ownBackend(), created.probes());
+        OperatorRoutes.mount(vertx, router, config.hostNames(), created.health(), metrics, members);
         created.discovery().mountOn(router);
         diagnostics.mountOn(router);
         MonitorRoute.mountOn(router, created.discovery()::requireRoot);

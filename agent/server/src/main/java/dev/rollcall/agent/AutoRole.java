@@ -297,7 +297,7 @@ final class AutoRole implements AgentRole {
         if (urls.isEmpty()) {
             return;
         }
-        List<String> texts = urls.stream().map(HttpUrl::toString).sorted().toList();
+        List<String> texts = HttpUrl.sorted(urls);
         members = await(MemberQuery.send(asAgent));
         missingVote.reason(members, texts); // notices the old member even if no probe arrives before its removal
         boolean added =
@@ -388,9 +388,7 @@ final class AutoRole implements AgentRole {
     public Supplier<Future<Void>> voteCheck() {
         return () -> MemberQuery.send(asAgent).transform((list, failure) -> {
             String reason = failure == null
-                    ? missingVote.reason(
-                            list,
-                            peerUrls().stream().map(HttpUrl::toString).sorted().toList())
+                    ? missingVote.reason(list, HttpUrl.sorted(peerUrls()))
                     : missingVote.isExpected() ? "cannot read the member list: " + failure.getMessage() : null;
             return reason == null ? Future.succeededFuture() : Future.failedFuture(reason);
         });

@@ -12,7 +12,6 @@ import dev.rollcall.agent.config.flags.FlagHelp;
 import dev.rollcall.agent.log.Logging;
 import dev.rollcall.agent.runtime.UndecodedText;
 import dev.rollcall.net.text.PlainText;
-import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -136,7 +135,7 @@ public final class Main {
 
     private int commands(List<String> args) {
         if (SnapshotFiles.handles(args)) {
-            return snapshotFiles(args, out);
+            return SnapshotFiles.run(args, out, err);
         }
         CommandRunner runner =
                 ServiceLoader.load(CommandRunner.class).findFirst().orElse(null);
@@ -152,14 +151,6 @@ public final class Main {
         return runner.run(args, this::ownCommands, out, err);
     }
 
-    private int snapshotFiles(List<String> args, Appendable output) {
-        try {
-            return SnapshotFiles.run(args, output, err);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
     /** Describes the commands that this class runs. */
     private List<CommandHelp> ownCommands() {
         List<CommandHelp> commands = new ArrayList<>();
@@ -170,11 +161,8 @@ public final class Main {
                 List.of("Lists the commands, or shows the help of one."),
                 List.of(new CommandHelp.Option(List.of("--all"), "", "says what each command does", false))));
         commands.add(new CommandHelp("version", "", List.of("Prints the version."), List.of()));
-        for (String name : List.of("status", "restore")) {
-            StringBuilder text = new StringBuilder();
-            snapshotFiles(List.of("snapshot", name, "--help"), text);
-            commands.add(CommandHelp.parse("snapshot " + name, text.toString()));
-        }
+        commands.add(CommandHelp.parse("snapshot status", SnapshotFiles.STATUS_HELP));
+        commands.add(CommandHelp.parse("snapshot restore", SnapshotFiles.RESTORE_HELP));
         return commands;
     }
 

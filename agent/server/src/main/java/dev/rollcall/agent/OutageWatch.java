@@ -14,22 +14,13 @@ import org.slf4j.LoggerFactory;
  * Logs outages of the store and, on a voter, of other members. The components that detect an outage log their attempts at
  * debug level, so that each outage is reported once.
  */
-final class OutageWatch {
+record OutageWatch(AgentRole role, EndpointTable table, OutageLog outages) {
     private static final Logger log = LoggerFactory.getLogger(OutageWatch.class);
     private static final long INTERVAL_MS = 1_000;
 
-    private final AgentRole role;
-    private final EndpointTable table;
-    private final OutageLog outages = new OutageLog();
-
-    private OutageWatch(AgentRole role, EndpointTable table) {
-        this.role = role;
-        this.table = table;
-    }
-
     /** Starts a check every second and returns the timer's ID. */
     static long start(Vertx vertx, AgentRole role, EndpointTable table) {
-        OutageWatch watch = new OutageWatch(role, table);
+        OutageWatch watch = new OutageWatch(role, table, new OutageLog());
         return vertx.setPeriodic(INTERVAL_MS, id -> watch.check());
     }
 

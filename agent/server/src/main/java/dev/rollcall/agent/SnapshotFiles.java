@@ -14,6 +14,7 @@ import dev.rollcall.storage.sqlite.DiskException;
 import dev.rollcall.storage.sqlite.SavedSnapshot;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -46,7 +47,7 @@ final class SnapshotFiles {
             SKIP_HASH);
     private static final Set<String> STATUS_FLAGS = Set.of("w", "write-out");
 
-    private static final String STATUS_HELP = """
+    static final String STATUS_HELP = """
             Usage: rollcall snapshot status FILE [-w table|json]
             Verifies every checksum of a snapshot of Rollcall or etcd and prints its revision and size.
 
@@ -54,7 +55,7 @@ final class SnapshotFiles {
 
             Example: rollcall snapshot status backup.db
             """;
-    private static final String RESTORE_HELP = """
+    static final String RESTORE_HELP = """
             Usage: rollcall snapshot restore FILE [flags]
             Creates the store of one member of a new cluster that starts with the snapshot's keys.
             The snapshot is one of Rollcall, or of etcd 3.4 to 3.7.
@@ -155,7 +156,7 @@ final class SnapshotFiles {
      * @param args a command line that it {@link #handles}
      * @return the exit code: 2 for an error of the command line, 1 for any other
      */
-    static int run(List<String> args, Appendable out, Appendable err) throws IOException {
+    static int run(List<String> args, PrintStream out, PrintStream err) {
         boolean status = args.get(1).equals("status");
         List<String> words = args.subList(2, args.size());
         if (words.contains("--help") || words.contains("-h")) {
@@ -167,8 +168,8 @@ final class SnapshotFiles {
         }
     }
 
-    private static int execute(boolean status, List<String> words, Progress progress, Appendable out, Appendable err)
-            throws IOException {
+    private static int execute(
+            boolean status, List<String> words, Progress progress, PrintStream out, PrintStream err) {
         try {
             out.append(status ? status(words, progress, err) : restore(words, progress, err))
                     .append('\n');
@@ -187,7 +188,7 @@ final class SnapshotFiles {
         return 1;
     }
 
-    private static String status(List<String> words, Progress progress, Appendable err)
+    private static String status(List<String> words, Progress progress, PrintStream err)
             throws ConfigException, IOException {
         Arguments arguments = Arguments.parse(words, STATUS_FLAGS);
         @Nullable String format = null;
@@ -234,13 +235,13 @@ final class SnapshotFiles {
                 + ", authentication " + (etcd.authEnabled() ? "on" : "off");
     }
 
-    private static void warn(@Nullable EtcdSnapshot etcd, Appendable err) throws IOException {
+    private static void warn(@Nullable EtcdSnapshot etcd, PrintStream err) {
         for (String warning : etcd == null ? List.<String>of() : etcd.warnings()) {
             err.append("rollcall: warning: " + PlainText.escape(warning) + "\n");
         }
     }
 
-    private static String restore(List<String> words, Progress progress, Appendable err)
+    private static String restore(List<String> words, Progress progress, PrintStream err)
             throws ConfigException, IOException {
         Arguments arguments = Arguments.parse(words, RESTORE_FLAGS);
         long bump = arguments.takeBump();

@@ -2,8 +2,8 @@ package dev.rollcall.agent;
 
 import dev.rollcall.agent.base.Interruption;
 import dev.rollcall.storage.etcd.Progress;
-import java.io.Flushable;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -13,12 +13,12 @@ import java.util.concurrent.TimeUnit;
 final class SnapshotProgress implements Progress, AutoCloseable {
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final Appendable err;
+    private final PrintStream err;
     private final Interruption interruption;
     private volatile boolean aborted;
     private long printedAt = System.nanoTime();
 
-    SnapshotProgress(Appendable err) {
+    SnapshotProgress(PrintStream err) {
         this.err = err;
         this.interruption = new Interruption(() -> aborted = true);
     }
@@ -32,20 +32,13 @@ final class SnapshotProgress implements Progress, AutoCloseable {
         if (now - printedAt >= INTERVAL_NANOS) {
             printedAt = now;
             err.append(step + ": " + done * 100 / Math.max(1, total) + "%\n");
-            flush();
-        }
-    }
-
-    private void flush() throws IOException {
-        if (err instanceof Flushable stream) {
-            stream.flush();
+            err.flush();
         }
     }
 
     @Override
-    public void close() throws IOException {
-        try (interruption) {
-            flush();
-        }
+    public void close() {
+        err.flush();
+        interruption.close();
     }
 }

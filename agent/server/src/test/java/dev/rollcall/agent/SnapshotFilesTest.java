@@ -13,7 +13,9 @@ import dev.rollcall.storage.sqlite.SqliteState;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.PrintStream;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -53,9 +55,10 @@ class SnapshotFilesTest {
     }
 
     private static String run(int exitCode, List<String> words) throws IOException {
-        StringBuilder output = new StringBuilder();
-        assertEquals(exitCode, SnapshotFiles.run(words, output, output), output::toString);
-        return output.toString();
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        PrintStream stream = new PrintStream(output, true, StandardCharsets.UTF_8);
+        assertEquals(exitCode, SnapshotFiles.run(words, stream, stream), () -> output.toString(StandardCharsets.UTF_8));
+        return output.toString(StandardCharsets.UTF_8);
     }
 
     private String restore(int exitCode, byte[] content, String directory, String... flags) throws IOException {

@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Determines health through etcd calls, which a member handles itself and a client agent forwards to its upstream
- * member.
+ * member. Methods are called on an event loop and complete on the same one. A slow response counts as a failure.
  */
-public final class BackendHealth implements HealthSource {
+public final class BackendHealth {
     /** Range request for a key that does not exist. */
     private static final byte[] LINEARIZABLE = request(false);
 
@@ -50,25 +50,29 @@ public final class BackendHealth implements HealthSource {
             return null;
         }
 
-        /** As {@link HealthSource#voteCheck}. */
+        /**
+         * Returns a check that fails while the cluster needs the vote of this agent and does not have it; null if the
+         * role of the agent never changes.
+         */
         default @Nullable Supplier<Future<Void>> voteCheck() {
             return null;
         }
     }
 
-    private final Backend backend;
+    private final @Nullable Backend backend;
     private final Role role;
     private final long timeoutMs;
     private final Supplier<@Nullable String> starting;
     private final Supplier<@Nullable String> checkProblem;
 
     /**
+     * @param backend null while there is no store
      * @param timeout timeout of each call
      * @param starting supplies {@link #starting}
      * @param checkProblem supplies {@link #checkProblem}
      */
     public BackendHealth(
-            Backend backend,
+            @Nullable Backend backend,
             Role role,
             Duration timeout,
             Supplier<@Nullable String> starting,
@@ -80,32 +84,28 @@ public final class BackendHealth implements HealthSource {
         this.checkProblem = checkProblem;
     }
 
-    @Override
-    public @Nullable String starting() {
+    /** Returns the progress of the startup as text for operators; null once it is complete. */
+    @Nullable
+    String starting() {
         return starting.get();
     }
 
-    @Override
-    public @Nullable String incomingSnapshot() {
-        return role.arriving();
-    }
-
-    @Override
-    public @Nullable String checkProblem() {
+    /** Returns why this agent cannot run the health checks of its services, as text for operators; null if it can. */
+    @Nullable
+    String checkProblem() {
         return checkProblem.get();
     }
 
-    @Override
-    public boolean holdsStore() {
-        return role.holdsStore();
+    Role role() {
+        return role;
     }
 
-    @Override
-    public @Nullable Supplier<Future<Void>> voteCheck() {
-        return role.voteCheck();
+    /** The health of an agent without a store is that of its connection to a member. A starting one has no connection. */
+    boolean holdsStore() {
+        return backend == null || role.holdsStore();
     }
 
-    @Override
+    /** Performs a read; fails with the reason in the message. */
     public Future<Void> read(boolean linearizable) {
         // Require a leader, because without one a linearizable read would only fail after its deadline.
         Future<byte[]> response =
@@ -118,8 +118,8 @@ public final class BackendHealth implements HealthSource {
         });
     }
 
-    @Override
-    public Future<Set<String>> alarms() {
+    /** Returns the names of the active alarms: {@code NOSPACE}, {@code CORRUPT}. */
+    Future<Set<String>> alarms() {
         byte[] request = AlarmRequest.getDefaultInstance().toByteArray();
         return call(EtcdMethod.ALARM, request, false)
                 .compose(bytes -> Requests.parseResponse(AlarmResponse.parser(), bytes))
@@ -139,19 +139,17 @@ public final class BackendHealth implements HealthSource {
                 .collect(Collectors.toCollection(TreeSet::new)));
     }
 
-    @Override
-    public Future<MemberStatus> memberStatus() {
-        return status().map(status -> new MemberStatus(
-                status.getLeader() != 0, status.getIsLearner(), status.getVersion(), status.getStorageVersion()));
-    }
-
-    private Future<StatusResponse> status() {
+    /** Returns the status of the member. Its storage version is empty for etcd before 3.6. */
+    Future<StatusResponse> status() {
         byte[] request = StatusRequest.getDefaultInstance().toByteArray();
         return call(EtcdMethod.STATUS, request, false)
                 .compose(bytes -> Requests.parseResponse(StatusResponse.parser(), bytes));
     }
 
     private Future<byte[]> call(EtcdMethod method, byte[] request, boolean requireLeader) {
+        if (backend == null) {
+            return Future.failedFuture("this agent is starting");
+        }
         return backend.unary(method, request, CallContext.internal(requireLeader, timeoutMs))
                 .timeout(timeoutMs, TimeUnit.MILLISECONDS)
                 .recover(failure -> Future.failedFuture(

@@ -26,19 +26,19 @@ final class HealthRoutes {
 
     private record Result(String line, boolean passed) {}
 
-    private final HealthSource source;
+    private final BackendHealth source;
     private final Metrics metrics;
     private final Counter successes;
     private final Counter failures;
 
-    private HealthRoutes(HealthSource source, Metrics metrics) {
+    private HealthRoutes(BackendHealth source, Metrics metrics) {
         this.source = source;
         this.metrics = metrics;
         this.successes = metrics.counter("etcd_server_health_success", "Requests to /health with a healthy result.");
         this.failures = metrics.counter("etcd_server_health_failures", "Requests to /health with an unhealthy result.");
     }
 
-    static void mount(Router router, HealthSource source, Metrics metrics) {
+    static void mount(Router router, BackendHealth source, Metrics metrics) {
         HealthRoutes routes = new HealthRoutes(source, metrics);
         router.route("/health").handler(AllowedMethods.only("GET", routes::health));
         routes.mountProbe(router, "livez", routes::livez);
@@ -51,7 +51,7 @@ final class HealthRoutes {
 
     private List<Check> readyz() {
         Check linearizable = new Check("linearizable_read", () -> source.read(true));
-        Supplier<Future<Void>> vote = source.voteCheck();
+        Supplier<Future<Void>> vote = source.role().voteCheck();
         return source.holdsStore()
                 ? List.of(
                         new Check("data_corruption", this::notCorrupt),
@@ -69,8 +69,8 @@ final class HealthRoutes {
     }
 
     private Future<Void> notLearner() {
-        return source.memberStatus()
-                .compose(memberStatus -> memberStatus.learner()
+        return source.status()
+                .compose(status -> status.getIsLearner()
                         ? Future.failedFuture("not supported for learner")
                         : Future.succeededFuture());
     }
@@ -114,9 +114,9 @@ final class HealthRoutes {
     }
 
     private Future<Void> hasLeader() {
-        return source.memberStatus()
-                .compose(memberStatus ->
-                        memberStatus.leaderKnown() ? Future.succeededFuture() : Future.failedFuture("RAFT NO LEADER"));
+        return source.status()
+                .compose(status ->
+                        status.getLeader() != 0 ? Future.succeededFuture() : Future.failedFuture("RAFT NO LEADER"));
     }
 
     private Future<Void> readable(boolean linearizable) {
@@ -162,7 +162,7 @@ final class HealthRoutes {
                 lines.append(result.result().line()).append('\n');
                 passed &= result.result().passed();
             }
-            String incomingSnapshot = source.incomingSnapshot();
+            String incomingSnapshot = source.role().arriving();
             if (incomingSnapshot != null) {
                 // Informational only: the checks already cover what a member that is behind cannot do.
                 lines.append("[i]snapshot: ").append(incomingSnapshot).append('\n');

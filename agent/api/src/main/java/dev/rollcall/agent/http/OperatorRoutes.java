@@ -1,7 +1,6 @@
 package dev.rollcall.agent.http;
 
 import dev.rollcall.agent.base.Version;
-import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.http.metrics.MetricsPage;
 import dev.rollcall.agent.metrics.Metrics;
 import io.vertx.core.Handler;
@@ -16,11 +15,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Routes for operators: health, version, metrics, members, and the description of the HTTP API. */
 public final class OperatorRoutes {
@@ -30,26 +32,24 @@ public final class OperatorRoutes {
                     "EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ENGLISH)
             .withZone(ZoneOffset.UTC);
 
-    /**
-     * Dependencies of the routes.
-     *
-     * @param hostNames names that the {@code Host} header may have
-     * @param backend provides the member list
-     * @param probe requests the status of other members
-     */
-    public record Parts(
-            List<String> hostNames, HealthSource health, Metrics metrics, Backend backend, StatusProbe probe) {}
-
     private OperatorRoutes() {}
 
     /**
      * Mounts the routes. {@link HostHeaderFilter} is mounted before the routes that access the store, and therefore applies to
      * all routes mounted later.
+     *
+     * @param hostNames names that the {@code Host} header may have
      */
-    public static void mount(Vertx vertx, Router router, Parts parts) {
-        mountAlways(vertx, router, parts.health(), parts.metrics());
-        router.route().handler(new HostHeaderFilter(parts.hostNames()));
-        router.get("/v1/members").handler(new MemberList(parts.backend(), parts.probe())::respond);
+    public static void mount(
+            Vertx vertx,
+            Router router,
+            List<String> hostNames,
+            BackendHealth health,
+            Metrics metrics,
+            MemberList members) {
+        mountAlways(vertx, router, health, metrics);
+        router.route().handler(new HostHeaderFilter(hostNames));
+        router.get("/v1/members").handler(members::respond);
         router.route("/v1/members").handler(AllowedMethods.refuse("GET", Problem::send));
         // Few agents get this request, so the document is not kept. Concurrent requests share one copy.
         MetricsPage description = new MetricsPage(vertx, OperatorRoutes::readOpenApi);
@@ -62,17 +62,40 @@ public final class OperatorRoutes {
     }
 
     /** Returns a handler with only the routes for health probes and metrics. */
-    public static Handler<HttpServerRequest> probes(Vertx vertx, HealthSource health, Metrics metrics) {
+    public static Handler<HttpServerRequest> probes(Vertx vertx, BackendHealth health, Metrics metrics) {
+        return probesAnd(vertx, health, metrics, router -> {});
+    }
+
+    /**
+     * Returns the handler of the client port while the agent is starting, which can take long with millions of rows. It
+     * serves health with the progress, version and metrics, and returns 503 for all other paths.
+     *
+     * @param progress supplies the progress as text for operators
+     * @param apis mounts the error responses of APIs that have a format of their own
+     */
+    public static Handler<HttpServerRequest> starting(
+            Vertx vertx, Metrics metrics, Supplier<String> progress, Consumer<Router> apis) {
+        BackendHealth health =
+                new BackendHealth(null, new BackendHealth.Role() {}, Duration.ZERO, progress::get, () -> null);
+        return probesAnd(vertx, health, metrics, router -> {
+            apis.accept(router);
+            router.route().handler(context -> Problem.send(context, 503, "this agent is starting: " + progress.get()));
+        });
+    }
+
+    private static Handler<HttpServerRequest> probesAnd(
+            Vertx vertx, BackendHealth health, Metrics metrics, Consumer<Router> others) {
         ThreadLocal<Router> routers = ThreadLocal.withInitial(() -> {
             Router router = Router.router(vertx);
             mountAlways(vertx, router, health, metrics);
+            others.accept(router);
             return router;
         });
         return request -> routers.get().handle(request);
     }
 
     /** Mounts the routes that work without a store and accept any host name, for health probes and metrics. */
-    static void mountAlways(Vertx vertx, Router router, HealthSource health, Metrics metrics) {
+    private static void mountAlways(Vertx vertx, Router router, BackendHealth health, Metrics metrics) {
         mountUrlCheck(router);
         HealthRoutes.mount(router, health, metrics);
         router.route("/version").handler(AllowedMethods.only("GET", context -> version(health, context)));
@@ -103,18 +126,18 @@ public final class OperatorRoutes {
     }
 
     /** Returns the versions. A client agent returns those of its upstream member, which may be any etcd release. */
-    private static void version(HealthSource health, RoutingContext context) {
+    private static void version(BackendHealth health, RoutingContext context) {
         if (health.holdsStore()) {
             json(context, VERSION);
             return;
         }
-        health.memberStatus()
+        health.status()
                 .onSuccess(member -> json(
                         context,
                         version(
-                                member.server(),
-                                member.server().replaceFirst("(\\d+\\.\\d+).*", "$1.0"),
-                                member.storage())))
+                                member.getVersion(),
+                                member.getVersion().replaceFirst("(\\d+\\.\\d+).*", "$1.0"),
+                                member.getStorageVersion())))
                 .onFailure(why -> StoreErrors.problem("cannot get the version of a member", why)
                         .send(context));
     }

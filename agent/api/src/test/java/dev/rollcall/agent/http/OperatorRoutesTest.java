@@ -61,13 +61,10 @@ class OperatorRoutesTest {
                 (vertx, router) -> OperatorRoutes.mount(
                         vertx,
                         router,
-                        new OperatorRoutes.Parts(
-                                List.of("box-7.lan", "box-7", hostName),
-                                new BackendHealth(
-                                        backend, role(holdsStore), timeout, () -> starting, () -> checkProblem),
-                                metrics,
-                                backend,
-                                this::status)));
+                        List.of("box-7.lan", "box-7", hostName),
+                        new BackendHealth(backend, role(holdsStore), timeout, () -> starting, () -> checkProblem),
+                        metrics,
+                        new MemberList(backend, this::status)));
     }
 
     private BackendHealth.Role role(boolean holdsStore) {

@@ -48,7 +48,7 @@ class StartupHandlerTest {
 
     @BeforeEach
     void listen() {
-        StartupHandler handler = new StartupHandler(
+        var handler = OperatorRoutes.starting(
                 server.vertx(),
                 new Metrics(),
                 () -> progress,

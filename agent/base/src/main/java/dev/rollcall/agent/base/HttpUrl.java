@@ -3,6 +3,7 @@ package dev.rollcall.agent.base;
 import dev.rollcall.net.Authority;
 import dev.rollcall.net.text.HostNames;
 import java.util.Collection;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -17,6 +18,9 @@ import java.util.stream.Collectors;
  * @param tls whether the scheme is https
  */
 public record HttpUrl(String host, int port, boolean tls) {
+    /** Limit of peer URLs of one member. */
+    private static final int MAX_PEER_URLS = 16;
+
     /** An http URL. */
     public HttpUrl(String host, int port) {
         this(host, port, false);
@@ -77,6 +81,24 @@ public record HttpUrl(String host, int port, boolean tls) {
 
     private static Set<HttpUrl> setOf(Collection<String> urls) {
         return urls.stream().map(HttpUrl::of).collect(Collectors.toSet());
+    }
+
+    /** Returns the URLs as the member list has them: sorted, and normalized so that equal URLs are equal strings. */
+    public static List<String> sorted(Collection<HttpUrl> urls) {
+        return urls.stream().map(HttpUrl::toString).sorted().toList();
+    }
+
+    /** Returns the distinct peer URLs that a client has sent, {@link #sorted}; none if any is invalid or they are too many. */
+    public static List<String> ofPeer(List<String> texts) {
+        try {
+            List<HttpUrl> urls = texts.stream().map(HttpUrl::of).toList();
+            List<String> distinct = sorted(urls).stream().distinct().toList();
+            return distinct.size() > MAX_PEER_URLS || urls.stream().anyMatch(url -> url.port == 0)
+                    ? List.of()
+                    : distinct;
+        } catch (IllegalArgumentException malformed) {
+            return List.of();
+        }
     }
 
     private static ConfigException malformed(String text) {

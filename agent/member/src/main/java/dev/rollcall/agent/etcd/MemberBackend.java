@@ -26,8 +26,10 @@ import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.agent.etcd.common.Writes;
 import dev.rollcall.agent.etcd.kv.KvService;
 import dev.rollcall.agent.etcd.kv.RangeStream;
+import dev.rollcall.agent.etcd.lease.KeepAliveStream;
 import dev.rollcall.agent.etcd.lease.LeaseService;
 import dev.rollcall.agent.etcd.maintenance.MaintenanceService;
+import dev.rollcall.agent.etcd.maintenance.SnapshotStream;
 import dev.rollcall.agent.etcd.watch.WatchHub;
 import dev.rollcall.agent.etcd.watch.WatchStream;
 import dev.rollcall.agent.member.api.MemberConfig;
@@ -282,8 +284,8 @@ public final class MemberBackend implements Backend, AutoCloseable {
         ServedStream stream = switch (method) {
             case WATCH -> new WatchStream(vertx, loop.watches(), shared, openStreams, context, sink);
             case RANGE_STREAM -> new RangeStream(vertx.getOrCreateContext(), shared, context, sink);
-            case LEASE_KEEP_ALIVE -> leases.keepAlive(openStreams, context, sink);
-            case SNAPSHOT -> maintenance.snapshot(sink);
+            case LEASE_KEEP_ALIVE -> new KeepAliveStream(shared, openStreams, context, sink);
+            case SNAPSHOT -> new SnapshotStream(vertx, parts.copies(), sink);
             default -> throw new IllegalArgumentException(method + " is not a stream");
         };
         if (context.requireLeader()) {

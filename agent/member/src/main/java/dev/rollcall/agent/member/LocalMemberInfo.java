@@ -15,35 +15,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** {@link MemberInfo} of the local member. */
-final class LocalMemberInfo implements MemberInfo {
+record LocalMemberInfo(
+        MemberFiles files,
+        StoreIdentity store,
+        Consensus consensus,
+        ApplyLoop applyLoop,
+        SqliteSnapshots snapshots,
+        long dbSizeQuotaBytes,
+        Function<CommandKind, List<Long>> unsupported,
+        Supplier<String> plan)
+        implements MemberInfo {
     private static final long INDEX_QUOTA_BYTES = HeapShares.ofThisProcess().indexBytes();
-
-    private final MemberFiles files;
-    private final StoreIdentity store;
-    private final Consensus consensus;
-    private final ApplyLoop applyLoop;
-    private final SqliteSnapshots snapshots;
-    private final long quotaBytes;
-    private final Function<CommandKind, List<Long>> unsupported;
-    private final Supplier<String> plannedChange;
-
-    LocalMemberInfo(
-            MemberFiles files,
-            Consensus consensus,
-            ApplyLoop applyLoop,
-            SqliteSnapshots snapshots,
-            long quotaBytes,
-            Function<CommandKind, List<Long>> unsupported,
-            Supplier<String> plannedChange) {
-        this.unsupported = unsupported;
-        this.plannedChange = plannedChange;
-        this.files = files;
-        this.store = new StoreIdentity(files);
-        this.consensus = consensus;
-        this.applyLoop = applyLoop;
-        this.snapshots = snapshots;
-        this.quotaBytes = quotaBytes;
-    }
 
     @Override
     public List<Long> withoutSupportFor(CommandKind kind) {
@@ -102,11 +84,6 @@ final class LocalMemberInfo implements MemberInfo {
     }
 
     @Override
-    public long dbSizeQuotaBytes() {
-        return quotaBytes;
-    }
-
-    @Override
     public long dbSizeDiskLimitBytes() {
         return dbSizeBytes() + files.directory().space().spareBytes();
     }
@@ -123,7 +100,7 @@ final class LocalMemberInfo implements MemberInfo {
 
     @Override
     public String plannedChange() {
-        return plannedChange.get();
+        return plan.get();
     }
 
     @Override

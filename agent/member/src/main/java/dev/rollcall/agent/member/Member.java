@@ -31,6 +31,7 @@ import dev.rollcall.agent.member.membership.MemberFiles;
 import dev.rollcall.agent.member.membership.MemberPublisher;
 import dev.rollcall.agent.member.membership.MemberRemoval;
 import dev.rollcall.agent.member.membership.StartupProgress;
+import dev.rollcall.agent.member.membership.StoreIdentity;
 import dev.rollcall.agent.peer.DirectoryBindings;
 import dev.rollcall.agent.peer.PeerIdentity;
 import dev.rollcall.agent.peer.PeerTls;
@@ -150,6 +151,7 @@ public final class Member {
                 state, files.file(), installer, consensus, leases, responseMemory, this::membersChanged, events, fatal);
         this.info = new LocalMemberInfo(
                 files,
+                new StoreIdentity(files),
                 consensus,
                 applyLoop,
                 snapshots,

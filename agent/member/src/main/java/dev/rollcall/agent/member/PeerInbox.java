@@ -21,27 +21,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Decodes messages from peers on the event loops and posts them to the raft thread. */
-final class PeerInbox implements PeerEvents {
+record PeerInbox(
+        Consensus consensus,
+        Supplier<Proposals> proposals,
+        Supplier<LeaseRouter> leases,
+        Supplier<MemberRemoval> removal,
+        MemberEvents events)
+        implements PeerEvents {
     private static final Logger log = LoggerFactory.getLogger(PeerInbox.class);
-
-    private final Consensus consensus;
-    private final Supplier<Proposals> proposals;
-    private final Supplier<LeaseRouter> leases;
-    private final Supplier<MemberRemoval> removal;
-    private final MemberEvents events;
-
-    PeerInbox(
-            Consensus consensus,
-            Supplier<Proposals> proposals,
-            Supplier<LeaseRouter> leases,
-            Supplier<MemberRemoval> removal,
-            MemberEvents events) {
-        this.events = events;
-        this.removal = removal;
-        this.consensus = consensus;
-        this.proposals = proposals;
-        this.leases = leases;
-    }
 
     @Override
     public boolean consensus(long from, Buffer bytes) {

@@ -44,9 +44,7 @@ public final class ClusterDiscovery {
         this.config = config;
         this.client = client;
         this.prefix = "/_etcd/registry/" + service.token() + "/";
-        List<String> urls = config.cluster().bootstrap().initialAdvertisePeerUrls().stream()
-                .map(HttpUrl::toString)
-                .toList();
+        List<String> urls = HttpUrl.sorted(config.cluster().bootstrap().initialAdvertisePeerUrls());
         this.ownKey = prefix + "members/" + Long.toHexString(ClusterIdentity.memberId(urls, service.token()));
     }
 

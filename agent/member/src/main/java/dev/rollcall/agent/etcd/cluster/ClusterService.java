@@ -1,6 +1,5 @@
 package dev.rollcall.agent.etcd.cluster;
 
-import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.etcd.common.OpenStreams;
@@ -20,16 +19,12 @@ import dev.rollcall.storage.apply.CommandKind;
 import io.vertx.core.Future;
 import java.security.SecureRandom;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
 
 /**
  * The Cluster service. Any member accepts a change. The leader checks it against the health of the cluster, the state
  * machine against the member list.
  */
 public final class ClusterService {
-    /** Limit of peer URLs of one member. */
-    private static final int MAX_URLS = 16;
 
     private final SharedComponents shared;
     private final AgentCount agents;
@@ -91,22 +86,10 @@ public final class ClusterService {
         return shared.headers().response(Writes.NO_REVISION, list.build());
     }
 
-    /** Sorts and normalizes URLs, so that equal URLs are equal strings. */
-    private static Set<String> peerUrls(List<String> texts) {
-        TreeSet<String> urls = new TreeSet<>();
-        for (String text : texts) {
-            try {
-                HttpUrl url = HttpUrl.parse(text);
-                if (url.port() > 0) {
-                    urls.add(url.toString());
-                    continue;
-                }
-            } catch (ConfigException e) {
-                // The API has one error for all invalid URLs.
-            }
-            throw EtcdError.MEMBER_BAD_URLS.exception();
-        }
-        if (urls.isEmpty() || urls.size() > MAX_URLS) {
+    /** The API has one error for all invalid URLs. */
+    private static List<String> peerUrls(List<String> texts) {
+        List<String> urls = HttpUrl.ofPeer(texts);
+        if (urls.isEmpty()) {
             throw EtcdError.MEMBER_BAD_URLS.exception();
         }
         return urls;

@@ -168,8 +168,7 @@ public final class Quota {
         // One service can fill the pool with its instances and checks, but cannot take this much of the index.
         boolean largeIndex = store.indexBytes() > info.indexQuotaBytes() / 3 * 2;
         if (mayUseReserve ? largeIndex && pool.freeBytes() <= 0 : !pool.admitsWrites()) {
-            throw new EtcdException(
-                    EtcdError.NO_SPACE.code(),
+            throw EtcdException.exhausted(
                     "rollcall: keys, services and subscriptions fill the heap of this member: give it more memory,"
                             + " delete keys and compact, or move xDS clients to client agents");
         }

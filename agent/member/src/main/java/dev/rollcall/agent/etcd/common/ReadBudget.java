@@ -67,9 +67,7 @@ public final class ReadBudget {
     }
 
     private EtcdException tooLarge() {
-        return new EtcdException(
-                GrpcStatus.RESOURCE_EXHAUSTED,
-                "rollcall: the response is larger than " + maxBytes / 2
-                        + " bytes: read it in parts with a limit, or start the member with a larger heap");
+        return EtcdException.exhausted("rollcall: the response is larger than " + maxBytes / 2
+                + " bytes: read it in parts with a limit, or start the member with a larger heap");
     }
 }

@@ -72,9 +72,6 @@ public final class ReadWorkers {
                 pending.decrementAndGet();
             }
         };
-        return threads.executeBlocking(task, false).eventually(() -> {
-            share.close();
-            return Future.succeededFuture();
-        });
+        return threads.executeBlocking(task, false).andThen(ended -> share.close());
     }
 }

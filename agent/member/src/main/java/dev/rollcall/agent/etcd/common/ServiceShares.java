@@ -3,7 +3,6 @@ package dev.rollcall.agent.etcd.common;
 import dev.rollcall.agent.member.api.MemberInfo;
 import dev.rollcall.net.heap.HeapPool;
 import dev.rollcall.net.heap.HeapShares;
-import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.auth.ServiceRanges;
@@ -132,8 +131,7 @@ final class ServiceShares {
     }
 
     private static EtcdException refusal(String user, String advice) {
-        return new EtcdException(
-                EtcdError.NO_SPACE.code(),
+        return EtcdException.exhausted(
                 "rollcall: this write of user " + user + " exceeds a service's share of the store: " + advice);
     }
 }

@@ -198,14 +198,12 @@ public final class KvService {
         Promise<Void> done = Promise.promise();
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(shared.timeoutMs(context));
         vertx.setPeriodic(COMPACTION_CHECK_MS, timer -> {
-            boolean finished = store.kv().compactFinished() >= revision;
-            if (finished || System.nanoTime() - deadlineNanos >= 0) {
+            if (store.kv().compactFinished() >= revision) {
                 vertx.cancelTimer(timer);
-                if (finished) {
-                    done.complete();
-                } else {
-                    done.fail(EtcdError.TIMEOUT.exception());
-                }
+                done.complete();
+            } else if (System.nanoTime() - deadlineNanos >= 0) {
+                vertx.cancelTimer(timer);
+                done.fail(EtcdError.TIMEOUT.exception());
             }
         });
         return done.future();

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * One LeaseKeepAlive call. Renewals start when they arrive, and responses are sent in the same order. An unknown lease
  * has TTL 0. If the outcome of a renewal is unknown, the stream ends, so that the client retries.
  */
-final class KeepAliveStream extends ServedStream {
+public final class KeepAliveStream extends ServedStream {
     /** Estimated memory of a pending renewal, from the layout of its objects. */
     private static final int RENEWAL_BYTES = 200;
     /** After this pause, a renewal comes from a timer, and not from a client that has waited for the previous one. */
@@ -57,7 +57,7 @@ final class KeepAliveStream extends ServedStream {
     private boolean halfClosed;
     private boolean awaitingWritable;
 
-    KeepAliveStream(SharedComponents shared, OpenStreams openStreams, CallContext context, StreamSink sink) {
+    public KeepAliveStream(SharedComponents shared, OpenStreams openStreams, CallContext context, StreamSink sink) {
         super(sink);
         this.shared = shared;
         this.context = context;

@@ -3,11 +3,8 @@ package dev.rollcall.agent.etcd.lease;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.etcd.common.Access;
-import dev.rollcall.agent.etcd.common.OpenStreams;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;
-import dev.rollcall.agent.etcd.common.ServedStream;
 import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.agent.etcd.common.StoreViews;
 import dev.rollcall.agent.member.api.LeaseClock;
@@ -152,9 +149,5 @@ public final class LeaseService {
             }
             return headers.response(revision, response.build());
         });
-    }
-
-    public ServedStream keepAlive(OpenStreams openStreams, CallContext context, StreamSink sink) {
-        return new KeepAliveStream(shared, openStreams, context, sink);
     }
 }

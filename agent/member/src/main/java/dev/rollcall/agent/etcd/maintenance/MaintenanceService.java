@@ -3,16 +3,11 @@ package dev.rollcall.agent.etcd.maintenance;
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.etcd.common.ReadWorkers;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;
-import dev.rollcall.agent.etcd.common.ServedStream;
 import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.agent.etcd.common.StoreViews;
-import dev.rollcall.agent.member.api.LeaderMover;
 import dev.rollcall.agent.member.api.MemberInfo;
-import dev.rollcall.agent.member.api.RequestTimes;
-import dev.rollcall.agent.member.api.StateSnapshots;
 import dev.rollcall.agent.store.ContextLoop;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.raft.core.SoftState;
@@ -67,10 +62,7 @@ public final class MaintenanceService {
     private final StoreViews store;
     private final ResponseHeaders headers;
     private final MemberInfo info;
-    private final LeaderMover mover;
-    private final StateSnapshots copies;
     private final ReadWorkers hashes;
-    private final RequestTimes times;
     /** Hashes that have not started, by the requested revision. */
     private final Map<Long, Future<HashResult>> queuedHashes = new ConcurrentHashMap<>();
 
@@ -80,10 +72,7 @@ public final class MaintenanceService {
         this.store = shared.member().store();
         this.headers = shared.headers();
         this.info = shared.member().info();
-        this.mover = shared.member().leaderMover();
-        this.copies = shared.member().copies();
         this.hashes = hashes;
-        this.times = shared.member().requestTimes();
     }
 
     /** Whether this member is a learner, which refuses most calls. */
@@ -185,7 +174,7 @@ public final class MaintenanceService {
                     queuedHashes.remove(revision, result.future());
                     long began = System.nanoTime();
                     HashResult hash = kv.hashKv(revision);
-                    times.hash(System.nanoTime() - began);
+                    shared.member().requestTimes().hash(System.nanoTime() - began);
                     return hash;
                 })
                 .onComplete(hash -> {
@@ -196,7 +185,9 @@ public final class MaintenanceService {
 
     /** Defragments this member's state file. The response has no header, as in etcd. */
     public Future<byte[]> defragment() {
-        return copies.defragment()
+        return shared.member()
+                .copies()
+                .defragment()
                 .map(done -> DefragmentResponse.getDefaultInstance().toByteArray());
     }
 
@@ -224,13 +215,11 @@ public final class MaintenanceService {
                 DowngradeResponse.newBuilder().setVersion(version).build()));
     }
 
-    public ServedStream snapshot(StreamSink sink) {
-        return new SnapshotStream(vertx, copies, sink);
-    }
-
     /** Transfers leadership. The response has no header, as in etcd. */
     public Future<byte[]> moveLeader(MoveLeaderRequest request, CallContext context) {
-        return mover.moveLeader(request.getTargetID(), shared.timeoutMs(context))
+        return shared.member()
+                .leaderMover()
+                .moveLeader(request.getTargetID(), shared.timeoutMs(context))
                 .map(moved -> MoveLeaderResponse.getDefaultInstance().toByteArray());
     }
 }

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * One Snapshot call: sends a snapshot of the state in pieces of 32 KiB and then the SHA-256 of all data, at the speed
  * of the client. Format of etcd v3.6, {@code v3rpc/maintenance.go}.
  */
-final class SnapshotStream extends ServedStream {
+public final class SnapshotStream extends ServedStream {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotStream.class);
     private static final int PIECE_BYTES = 32 << 10;
     /** Size of a read from disk. */
@@ -33,7 +33,7 @@ final class SnapshotStream extends ServedStream {
     private boolean requested;
     private boolean reading;
 
-    SnapshotStream(Vertx vertx, StateSnapshots copies, StreamSink sink) {
+    public SnapshotStream(Vertx vertx, StateSnapshots copies, StreamSink sink) {
         super(sink);
         this.vertx = vertx;
         this.copies = copies;

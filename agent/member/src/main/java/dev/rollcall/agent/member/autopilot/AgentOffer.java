@@ -1,12 +1,10 @@
 package dev.rollcall.agent.member.autopilot;
 
-import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.HttpUrl;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,9 +22,6 @@ public record AgentOffer(String name, List<String> peerUrls, String zone, long m
      * for services, on {@code rollcall/}, is not enough.
      */
     public static final String PREFIX = "rollcall-voters/";
-
-    /** As for members that clients add. */
-    private static final int MAX_URLS = 16;
 
     public AgentOffer {
         peerUrls = List.copyOf(peerUrls);
@@ -55,23 +50,14 @@ public record AgentOffer(String name, List<String> peerUrls, String zone, long m
         try {
             JsonObject offer = new JsonObject(json);
             String name = text(offer, "name");
-            TreeSet<String> urls = new TreeSet<>();
             JsonArray given = offer.getValue("peerUrls") instanceof JsonArray array ? array : new JsonArray();
-            for (Object text : given) {
-                HttpUrl url = HttpUrl.parse(String.valueOf(text));
-                if (url.port() == 0) {
-                    return null;
-                }
-                urls.add(url.toString());
-            }
-            return name.isEmpty() || urls.isEmpty() || urls.size() > MAX_URLS
+            List<String> urls =
+                    HttpUrl.ofPeer(given.stream().map(String::valueOf).toList());
+            return name.isEmpty() || urls.isEmpty()
                     ? null
                     : new AgentOffer(
-                            name,
-                            List.copyOf(urls),
-                            text(offer, "zone"),
-                            Long.parseUnsignedLong(text(offer, "member"), 16));
-        } catch (DecodeException | ClassCastException | NumberFormatException | ConfigException e) {
+                            name, urls, text(offer, "zone"), Long.parseUnsignedLong(text(offer, "member"), 16));
+        } catch (DecodeException | ClassCastException | NumberFormatException e) {
             return null;
         }
     }

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.member.autopilot;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
 import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.raft.core.ProgressState;
 import dev.rollcall.raft.core.RaftStatus;
@@ -191,35 +192,27 @@ public final class Autopilot {
 
     private void perform(VoterPlan.Step step) {
         CommandKind kind;
-        byte[] body;
+        Message.Builder request;
         switch (step.action()) {
             case ADD -> {
                 kind = CommandKind.MEMBER_ADD;
-                body = Member.newBuilder()
+                request = Member.newBuilder()
                         .setID(VoterPlan.managedId(random.nextLong()))
                         .addAllPeerURLs(Objects.requireNonNull(step.agent()).peerUrls())
-                        .setIsLearner(true)
-                        .build()
-                        .toByteArray();
+                        .setIsLearner(true);
             }
             case PROMOTE -> {
                 kind = CommandKind.MEMBER_PROMOTE;
-                body = MemberPromoteRequest.newBuilder()
-                        .setID(step.member())
-                        .build()
-                        .toByteArray();
+                request = MemberPromoteRequest.newBuilder().setID(step.member());
             }
             default -> {
                 kind = CommandKind.MEMBER_REMOVE;
-                body = MemberRemoveRequest.newBuilder()
-                        .setID(step.member())
-                        .build()
-                        .toByteArray();
+                request = MemberRemoveRequest.newBuilder().setID(step.member());
             }
         }
         MemberRow removed =
                 step.action() == VoterPlan.Action.REMOVE ? state.members().get(step.member()) : null;
-        changes.propose(kind, body, term)
+        changes.propose(kind, request.build().toByteArray(), term)
                 .onSuccess(v -> {
                     log.info("{}", step.reason());
                     if (removed != null && removed.role() == MemberRole.LEARNER) {

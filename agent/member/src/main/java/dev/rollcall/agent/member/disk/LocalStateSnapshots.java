@@ -2,19 +2,17 @@ package dev.rollcall.agent.member.disk;
 
 import dev.rollcall.agent.member.api.MemberEvents;
 import dev.rollcall.agent.member.api.StateSnapshots;
+import dev.rollcall.agent.store.ContextLoop;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.sqlite.DamagedFileException;
 import dev.rollcall.storage.sqlite.SqliteSnapshots;
 import dev.rollcall.storage.sqlite.StateCopy;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.function.Function;
 
 /** {@link StateSnapshots} of the local member. */
 public record LocalStateSnapshots(Vertx vertx, SqliteSnapshots snapshots, MemberEvents events)
@@ -22,30 +20,22 @@ public record LocalStateSnapshots(Vertx vertx, SqliteSnapshots snapshots, Member
     @Override
     public Future<Snapshot> save() {
         long beganNanos = System.nanoTime();
-        Future<Snapshot> saved = onCallersLoop("snapshot", snapshots.save(), FileSnapshot::new);
+        Future<Snapshot> saved = onCallersLoop("snapshot", snapshots.save()).map(FileSnapshot::new);
         return saved.onSuccess(copy -> events.copied(System.nanoTime() - beganNanos));
     }
 
     @Override
     public Future<Void> defragment() {
         long beganNanos = System.nanoTime();
-        return onCallersLoop("defragmentation", snapshots.defragment(), done -> true)
+        return onCallersLoop("defragmentation", snapshots.defragment())
                 .onSuccess(done -> events.defragmented(System.nanoTime() - beganNanos))
                 .mapEmpty();
     }
 
     /** Completes on the caller's event loop. */
-    private <T, R> Future<R> onCallersLoop(String what, CompletableFuture<T> work, Function<T, R> result) {
-        Context caller = vertx.getOrCreateContext();
-        Promise<R> promise = Promise.promise();
-        var unused = work.whenComplete((value, failure) -> caller.runOnContext(nothing -> {
-            if (failure == null) {
-                promise.complete(result.apply(value));
-            } else {
-                promise.fail(toEtcd(what, failure));
-            }
-        }));
-        return promise.future();
+    private <T> Future<T> onCallersLoop(String what, CompletableFuture<T> work) {
+        return ContextLoop.completeOn(vertx.getOrCreateContext(), Future.fromCompletionStage(work))
+                .recover(failure -> Future.failedFuture(toEtcd(what, failure)));
     }
 
     private static Throwable toEtcd(String what, Throwable failure) {

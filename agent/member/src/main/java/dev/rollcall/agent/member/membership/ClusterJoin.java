@@ -44,7 +44,7 @@ final class ClusterJoin {
         this.name = config.name();
         this.tls = new PeerTls(config.peerTls(), config.peerAddresses());
         config.bootstrap().initialCluster().forEach((member, urls) -> {
-            initialCluster.put(member, sorted(urls));
+            initialCluster.put(member, HttpUrl.sorted(urls));
             if (!member.equals(name)) {
                 urls.forEach(url -> others.add(url));
             }
@@ -58,10 +58,6 @@ final class ClusterJoin {
                     + " member add prints it; it contains only " + name);
         }
         this.ownUrls = own;
-    }
-
-    private static List<String> sorted(List<HttpUrl> urls) {
-        return urls.stream().map(HttpUrl::toString).sorted().toList();
     }
 
     /**

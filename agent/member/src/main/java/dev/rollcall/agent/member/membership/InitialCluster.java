@@ -51,8 +51,7 @@ public record InitialCluster(MemberIdentity identity, List<MemberRow> members) {
         Set<Long> ids = new HashSet<>();
         long self = 0;
         for (var entry : bootstrap.initialCluster().entrySet()) {
-            List<String> urls =
-                    entry.getValue().stream().map(HttpUrl::toString).sorted().toList();
+            List<String> urls = HttpUrl.sorted(entry.getValue());
             long id = ClusterIdentity.memberId(urls, token);
             if (!ids.add(id)) {
                 throw new StartException("--initial-cluster has the peer URLs " + urls + " twice");

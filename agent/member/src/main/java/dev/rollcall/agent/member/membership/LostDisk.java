@@ -88,9 +88,7 @@ public final class LostDisk {
     }
 
     private static boolean isThis(MemberConfig config, MemberRow row) {
-        List<String> own = config.bootstrap().initialCluster().getOrDefault(config.name(), List.of()).stream()
-                .map(HttpUrl::toString)
-                .toList();
+        List<String> own = HttpUrl.sorted(config.bootstrap().initialCluster().getOrDefault(config.name(), List.of()));
         return row.name().equals(config.name()) || HttpUrl.same(row.peerUrls(), own);
     }
 

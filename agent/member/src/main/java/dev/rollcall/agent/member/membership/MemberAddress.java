@@ -27,13 +27,17 @@ public record MemberAddress(MemberConfig config, MemberTable members, long self,
         used.addAll(config.urls().listenPeers());
         used.addAll(config.urls().advertiseClients());
         used.addAll(config.urls().listenClients());
-        List<String> others = members.rows().stream()
+        return movedAddresses.refresh(used, otherHosts());
+    }
+
+    /** The hosts in the peer URLs of the other members, without loopback. */
+    public List<String> otherHosts() {
+        return members.rows().stream()
                 .filter(row -> row.id() != self)
                 .flatMap(row -> row.peerUrls().stream())
                 .map(url -> HttpUrl.of(url).host())
                 .filter(host -> !HostAddress.isLoopback(host))
                 .toList();
-        return movedAddresses.refresh(used, others);
     }
 
     private List<HttpUrl> storedPeerUrls() {

@@ -159,7 +159,7 @@ public record MemberFiles(
         if (given == null || self == null) {
             return;
         }
-        List<String> urls = given.stream().map(HttpUrl::toString).sorted().toList();
+        List<String> urls = HttpUrl.sorted(given);
         // The member may have changed its URLs since its first start. Both the first and the current URLs are accepted.
         boolean first = log.initialMembers().stream()
                 .anyMatch(row -> row.id() == stored.memberId() && HttpUrl.same(row.peerUrls(), urls));

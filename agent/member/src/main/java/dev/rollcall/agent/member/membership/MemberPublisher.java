@@ -112,7 +112,7 @@ public final class MemberPublisher {
     private Future<Void> updatePeerUrls() {
         MemberUpdateRequest request = MemberUpdateRequest.newBuilder()
                 .setID(self)
-                .addAllPeerURLs(toStrings(address.peerUrls()).stream().sorted().toList())
+                .addAllPeerURLs(HttpUrl.sorted(address.peerUrls()))
                 .build();
         return proposer.propose(CommandKind.MEMBER_UPDATE, request.toByteArray(), 0)
                 .map(outcome -> {

@@ -11,6 +11,7 @@ import dev.rollcall.storage.row.StateMeta;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,18 +19,12 @@ import org.jspecify.annotations.Nullable;
  * installing a snapshot. Written by the thread that starts the member, read by any.
  */
 public final class StartupProgress {
-    /** One step of the start, with its progress. */
-    private interface Step {
-        /** Progress as one line of text, null if the step is done. */
-        @Nullable
-        String text();
-    }
-
-    private volatile Step step = () -> "opening the data directory";
+    /** Supplies the progress of the current step as one line of text, null if the step is done. */
+    private volatile Supplier<@Nullable String> step = () -> "opening the data directory";
 
     /** Current step and its progress as text, null when the start is complete. */
     public @Nullable String text() {
-        return step.text();
+        return step.get();
     }
 
     /** Marks the start as complete. From now on a backlog of entries is normal operation. */
@@ -49,7 +44,7 @@ public final class StartupProgress {
     /** Wraps an image so that reading it reports progress. */
     StateImage reading(StateImage image) {
         Reading reading = new Reading(image);
-        step = reading;
+        step = reading::text;
         return reading;
     }
 
@@ -77,7 +72,7 @@ public final class StartupProgress {
      * Reports progress while the state file is read. Rows are in the order of revisions, so the share is known without
      * counting them first.
      */
-    private static final class Reading implements StateImage, Step {
+    private static final class Reading implements StateImage {
         private final StateImage image;
         private final AtomicLong rows = new AtomicLong();
         private volatile long revision;
@@ -86,8 +81,7 @@ public final class StartupProgress {
             this.image = image;
         }
 
-        @Override
-        public String text() {
+        String text() {
             return "reading the state file: " + rows.get() + " rows, to revision "
                     + progress(revision, image.meta().revision());
         }

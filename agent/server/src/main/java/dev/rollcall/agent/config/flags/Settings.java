@@ -289,12 +289,9 @@ final class Settings {
     private void ignoreOrRefuse(EtcdFlags.UnsupportedFlag unsupported, String origin, String value)
             throws ConfigException {
         String read = value;
-        if (unsupported.bool()) {
-            try {
-                read = value.isBlank() ? "" : Boolean.toString(Values.bool(value));
-            } catch (ConfigException e) {
-                throw new ConfigException(origin + ": " + e.line());
-            }
+        if (unsupported.bool() && !value.isBlank()) {
+            read = parse(new Setting(List.of(value), origin, true), false, Values::bool)
+                    .toString();
         }
         if (EtcdFlags.isIgnored(unsupported, origin, read)) {
             ignoredFlags.put(origin, unsupported);
