@@ -14,9 +14,9 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The entries of all keys with a prefix, as in Consul's responses. */
@@ -71,26 +71,19 @@ public final class EntryList extends ListSource {
     }
 
     private static Map<ByteString, KeyValue> byKey(TxnResponse response, int index, ByteString prefix) {
-        Map<ByteString, KeyValue> found = new HashMap<>();
-        for (KeyValue pair : response.getResponses(index).getResponseRange().getKvsList()) {
-            found.put(StoreKeys.strip(prefix, pair.getKey()), pair);
-        }
-        return found;
+        return response.getResponses(index).getResponseRange().getKvsList().stream()
+                .collect(Collectors.toMap(pair -> StoreKeys.strip(prefix, pair.getKey()), pair -> pair));
     }
 
     /** Returns one entry. Bytes of the key that are not UTF-8 are replaced, as in Consul. */
     public static JsonObject entry(KeyValue value, @Nullable KeyValue info, @Nullable KeyValue lock) {
         KeyInfo details = info == null ? KeyInfo.NONE : KeyInfo.decode(info.getValue());
+        byte[] bytes = value.getValue().toByteArray();
         JsonObject entry = new JsonObject()
                 .put("LockIndex", details.lockIndex())
                 .put("Key", StoreKeys.strip(StoreKeys.VALUES, value.getKey()).toStringUtf8())
                 .put("Flags", KeyInfo.unsigned(details.flags()))
-                .put(
-                        "Value",
-                        value.getValue().isEmpty()
-                                ? null
-                                : Base64.getEncoder()
-                                        .encodeToString(value.getValue().toByteArray()));
+                .put("Value", bytes.length == 0 ? null : Base64.getEncoder().encodeToString(bytes));
         if (lock != null) {
             entry.put("Session", lock.getValue().toStringUtf8());
         }

@@ -1,5 +1,7 @@
 package dev.rollcall.agent.consul;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
@@ -12,14 +14,16 @@ import java.util.List;
 /** The names of all keys with a prefix. With a separator, keys that contain it after the prefix are combined to folders. */
 public final class KeyList extends ListSource {
     private final int prefixLength;
-    private final ByteString separator;
+    /** Has one character for each byte. */
+    private final String separator;
+
     private ByteString folder = ByteString.EMPTY;
 
     /** @param separator end of a folder name; empty to list all keys */
     public KeyList(EtcdClient client, ByteString prefix, ByteString separator, boolean stale) {
         super(new RangePages(client, KeyRange.prefix(StoreKeys.value(prefix)), true, stale));
         this.prefixLength = prefix.size();
-        this.separator = separator;
+        this.separator = separator.toString(ISO_8859_1);
     }
 
     @Override
@@ -31,8 +35,8 @@ public final class KeyList extends ListSource {
                 if (!folder.isEmpty() && key.startsWith(folder)) {
                     continue;
                 }
-                int at = separator.isEmpty() ? -1 : indexOf(key, separator, prefixLength);
-                folder = at < 0 ? ByteString.EMPTY : key.substring(0, at + separator.size());
+                int at = separator.isEmpty() ? -1 : key.toString(ISO_8859_1).indexOf(separator, prefixLength);
+                folder = at < 0 ? ByteString.EMPTY : key.substring(0, at + separator.length());
                 names.add((at < 0 ? key : folder).toStringUtf8());
             }
             if (!pages.isDone() && !folder.isEmpty()) {
@@ -41,14 +45,5 @@ public final class KeyList extends ListSource {
             }
             return names;
         });
-    }
-
-    private static int indexOf(ByteString text, ByteString part, int from) {
-        for (int at = from; at + part.size() <= text.size(); at++) {
-            if (text.substring(at, at + part.size()).equals(part)) {
-                return at;
-            }
-        }
-        return -1;
     }
 }

@@ -24,7 +24,10 @@ import java.util.function.BooleanSupplier;
  */
 public record KeyOperations(EtcdClient client, BooleanSupplier authentication) {
     /** A write starts again only if another one has changed the lock or the flags of the key, or a compared value. */
-    public static final CompareAndRetry RETRY = new CompareAndRetry(50, KeyOperations::contended);
+    public static final CompareAndRetry RETRY = new CompareAndRetry(
+            50,
+            () -> new RefusedOperation(
+                    RefusedOperation.Kind.BUSY, "too many concurrent changes of this key: try again"));
 
     /** Locks whose markers one transaction deletes; less than the default limit of operations. */
     private static final int MAX_DELETED_LOCKS = 100;
@@ -32,12 +35,10 @@ public record KeyOperations(EtcdClient client, BooleanSupplier authentication) {
     /** The parts of a key, without the marker of its lock-delay, which outlasts the key. */
     private static final List<ByteString> PARTS = List.of(StoreKeys.VALUES, StoreKeys.INFO, StoreKeys.LOCKS);
 
-    /** @param stale whether the data of any member will do */
-    public Future<KeyState> read(ByteString key, boolean stale) {
-        return read(key, stale, 0);
-    }
-
-    /** @param revision 0 for the current one */
+    /**
+     * @param stale whether the data of any member will do
+     * @param revision 0 for the current one
+     */
     public Future<KeyState> read(ByteString key, boolean stale, long revision) {
         return client.txn(KeyState.request(key, stale, revision)).map(KeyState::of);
     }
@@ -136,9 +137,5 @@ public record KeyOperations(EtcdClient client, BooleanSupplier authentication) {
         KeyRange range = KeyRange.prefix(StoreKeys.lock(prefix));
         return txn.addCompare(TxnParts.unchangedSince(range, locks.getHeader().getRevision()))
                 .build();
-    }
-
-    public static RefusedOperation contended() {
-        return new RefusedOperation(RefusedOperation.Kind.BUSY, "too many concurrent changes of this key: try again");
     }
 }

@@ -58,11 +58,8 @@ public final class RangeWatches {
 
     private RangeWatch join(Watched watched, RangeWatch.Waiter waiter) {
         waiters++;
-        RangeWatch known = watches.get(watched);
-        RangeWatch watch;
-        if (known != null && known.covers(waiter.index())) {
-            watch = known;
-        } else {
+        RangeWatch watch = watches.get(watched);
+        if (watch == null || !watch.covers(waiter.index())) {
             // A watch that began too late serves its own queries until they end.
             Shared shared = clients.computeIfAbsent(
                     watched.backend(), backend -> new Shared(new EtcdClient(vertx, backend), new HashSet<>()));

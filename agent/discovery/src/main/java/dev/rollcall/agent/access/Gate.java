@@ -179,16 +179,11 @@ public final class Gate {
                     "the token is unknown, revoked or expired (" + cause.getMessage()
                             + "): log in again, or see 'rollcall token create'");
         }
-        return status == 401 || status == 403
-                ? refuse(
-                        request,
-                        403,
-                        name,
-                        "the store refuses "
-                                + (name.isEmpty() ? "the user" : "the user " + name + " of the certificate") + ": "
-                                + cause.getMessage())
-                : new RejectedException(
-                        503, "the permissions cannot be checked (" + cause.getMessage() + "): try again");
+        if (status == 401 || status == 403) {
+            String user = name.isEmpty() ? "the user" : "the user " + name + " of the certificate";
+            return refuse(request, 403, name, "the store refuses " + user + ": " + cause.getMessage());
+        }
+        return new RejectedException(503, "the permissions cannot be checked (" + cause.getMessage() + "): try again");
     }
 
     /** Counts and logs a refusal. */
@@ -213,12 +208,9 @@ public final class Gate {
 
     RejectedException denial(Request request, Rights rights, Rights.Action action, String service) {
         String verb = action == Rights.Action.READ ? "read" : "write";
-        return refuse(
-                request,
-                403,
-                rights.user(),
-                "Permission denied: " + (rights.user().isEmpty() ? "the user" : "user " + rights.user()) + " needs "
-                        + verb + " permission on " + InstanceRecord.INSTANCES + service + "/");
+        String user = rights.user().isEmpty() ? "the user" : "user " + rights.user();
+        String permission = verb + " permission on " + InstanceRecord.INSTANCES + service + "/";
+        return refuse(request, 403, rights.user(), "Permission denied: " + user + " needs " + permission);
     }
 
     /**

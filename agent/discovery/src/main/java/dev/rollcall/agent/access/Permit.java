@@ -83,14 +83,11 @@ public final class Permit {
 
     /** The error names the service only if the caller may read it. */
     private <T> Future<T> deny(String service) {
+        String unnamed = "Permission denied: this needs write permission for each service that it changes";
         return rights.allows(Rights.Action.READ, service)
                 .otherwise(false)
-                .compose(
-                        readable -> Future.failedFuture(
-                                readable
-                                        ? gate.denial(request, rights, Rights.Action.WRITE, service)
-                                        : forbidden(
-                                                "Permission denied: this needs write permission for each service that it changes")));
+                .compose(readable -> Future.failedFuture(
+                        readable ? gate.denial(request, rights, Rights.Action.WRITE, service) : forbidden(unnamed)));
     }
 
     /** Whether the caller may write every service that this agent can ever register. */
@@ -133,11 +130,9 @@ public final class Permit {
                 .recover(cause -> {
                     if (cause instanceof RegistrationRefusedException refused && refused.isDenied()) {
                         gate.refusals().registered(service, refused.reason());
-                        return Future.failedFuture(gate.refuse(
-                                request,
-                                403,
-                                request.actsAsAgent() ? gate.agentName() : rights.user(),
-                                "Permission denied: " + refused.reason()));
+                        String user = request.actsAsAgent() ? gate.agentName() : rights.user();
+                        return Future.failedFuture(
+                                gate.refuse(request, 403, user, "Permission denied: " + refused.reason()));
                     }
                     return Future.failedFuture(cause);
                 });
@@ -150,20 +145,17 @@ public final class Permit {
 
     /** Returns a writer like {@link #write} that any thread may use. If the store denies both users, the caller is refused. */
     public StoreWriter writer(String service) {
-        Caller caller = request.caller();
-        return writer(caller, () -> deniedToBoth(caller, service));
+        return writer(() -> deniedToBoth(request.caller(), service));
     }
 
     /** Like {@link #writer(String)}, for the records of nodes. */
     public StoreWriter nodeWriter() {
-        return writer(request.caller(), () -> NODES_DENIED);
+        return writer(() -> NODES_DENIED);
     }
 
-    private StoreWriter writer(Caller caller, Supplier<String> denial) {
-        return (conditions, operations) -> gate.writeFor(
-                        caller,
-                        backend -> new EtcdKeyValue(new EtcdClient(gate.vertx, backend))
-                                .txn(conditions, operations, List.of()))
+    private StoreWriter writer(Supplier<String> denial) {
+        return (conditions, operations) -> write(backend ->
+                        new EtcdKeyValue(new EtcdClient(gate.vertx, backend)).txn(conditions, operations, List.of()))
                 .recover(cause -> Future.failedFuture(
                         !StoreErrors.isDenied(cause) ? cause : gate.refuse(request, 403, userOrAgent(), denial.get())));
     }

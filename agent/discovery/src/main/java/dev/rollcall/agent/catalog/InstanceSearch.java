@@ -76,10 +76,8 @@ public record InstanceSearch(By by, String value) {
                 if (larger == null) {
                     return false;
                 }
-                count(
-                        found.remove(
-                                found.stream().map(Instance::service).toList().lastIndexOf(larger)),
-                        -1);
+                int last = found.stream().map(Instance::service).toList().lastIndexOf(larger);
+                count(found.remove(last), -1);
             }
             return true;
         }

@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 /**
  * Answers {@link InstanceSearch}es for an agent that does not hold all services: from a voter, one after the other, or with one
@@ -129,10 +130,7 @@ final class RemoteSearches {
                             .mapToLong(some -> some.bytes)
                             .sum());
                 })
-                .map(read -> {
-                    Map<InstanceSearch, List<Instance>> found = new HashMap<>();
-                    matches.forEach((search, some) -> found.put(search, some.found));
-                    return found;
-                });
+                .map(read -> matches.entrySet().stream()
+                        .collect(Collectors.toMap(Map.Entry::getKey, each -> each.getValue().found)));
     }
 }

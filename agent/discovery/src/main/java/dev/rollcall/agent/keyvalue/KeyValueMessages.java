@@ -10,10 +10,8 @@ import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;
 import dev.rollcall.storage.api.RequestOp;
-import dev.rollcall.storage.api.ResponseOp;
 import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.api.TxnResponse;
-import java.util.ArrayList;
 import java.util.List;
 
 /** Converts between the types of the {@link KeyValue} port and etcd messages. */
@@ -74,12 +72,11 @@ final class KeyValueMessages {
     }
 
     static KeyValue.TxnResult result(TxnResponse response) {
-        List<KeyValue.Pair> found = new ArrayList<>();
-        for (ResponseOp op : response.getResponsesList()) {
-            found.addAll(pairs(op.getResponseRange().getKvsList()));
-        }
+        List<KeyValue.Pair> found = response.getResponsesList().stream()
+                .flatMap(op -> pairs(op.getResponseRange().getKvsList()).stream())
+                .toList();
         return new KeyValue.TxnResult(
-                response.getSucceeded(), response.getHeader().getRevision(), List.copyOf(found));
+                response.getSucceeded(), response.getHeader().getRevision(), found);
     }
 
     static KeyValue.Listing listing(EtcdClient.Listing listing) {

@@ -71,7 +71,7 @@ public final class Registrar {
     public Registrar(Registry registry, InstanceRequests requests, String agent, String zone) {
         this.services = registry.services();
         this.requests = requests;
-        this.table = new TableSync(registry);
+        this.table = new TableSync(services, registry.table());
         this.finder = new InstanceFinder(registry);
         this.checks = new CheckRegistrar(services, finder, table);
         this.agent = agent;

@@ -1,6 +1,5 @@
 package dev.rollcall.agent.registration;
 
-import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.local.RegistrationRefusedException;
@@ -17,17 +16,9 @@ import java.util.function.Function;
  * Waits until this agent's table shows a change of its own services, because clients expect to read what they
  * have written.
  */
-final class TableSync {
+record TableSync(LocalServices services, EndpointTable table) {
     /** The change itself does not depend on the store, which may be slow. */
     private static final long MAX_WAIT_MS = 2_000;
-
-    private final LocalServices services;
-    private final EndpointTable table;
-
-    TableSync(Registry registry) {
-        this.services = registry.services();
-        this.table = registry.table();
-    }
 
     /**
      * Completes when lookups show the current state of a local instance, after two seconds, or at once if the store is

@@ -22,7 +22,6 @@ import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.netty.handler.flow.FlowControlHandler;
 import io.netty.handler.timeout.IdleStateHandler;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -141,15 +140,15 @@ public final class DnsServer {
         return Future.all(config.listen().stream().map(this::listen).toList()).mapEmpty();
     }
 
-    private Future<Channel> listen(HostPort listen) {
+    private Future<Void> listen(HostPort listen) {
         InetSocketAddress address = new InetSocketAddress(listen.host(), listen.port());
         if (address.isUnresolved()) {
             return Future.failedFuture(new IOException("cannot listen for DNS at " + listen
                     + ": cannot resolve the host name; choose another --dns-listen"));
         }
         // Bind TCP first: it always fails if the port is in use, whereas UDP ports can be shared with another process.
-        return bound(bindTcp(address))
-                .compose(v -> bound(bindUdp(address)))
+        return completion(bindTcp(address))
+                .compose(v -> completion(bindUdp(address)))
                 .onSuccess(v -> LOG.info("serving DNS on {} over UDP and TCP (--dns-listen)", listen))
                 .recover(e -> Future.failedFuture(new IOException(
                         "cannot listen for DNS at " + listen + ": " + e.getMessage() + "; " + remedy(listen.port()),
@@ -162,18 +161,6 @@ public final class DnsServer {
                 ? another
                 : another + ", or allow ports below " + PRIVILEGED_PORTS
                         + ": CAP_NET_BIND_SERVICE (AmbientCapabilities= in a systemd unit)";
-    }
-
-    private static Future<Channel> bound(ChannelFuture binds) {
-        Promise<Channel> bound = Promise.promise();
-        binds.addListener(done -> {
-            if (done.isSuccess()) {
-                bound.complete(binds.channel());
-            } else {
-                bound.fail(done.cause());
-            }
-        });
-        return bound.future();
     }
 
     private ChannelFuture bindUdp(InetSocketAddress address) {
@@ -226,12 +213,12 @@ public final class DnsServer {
 
     /** Closes the listeners and every connection. */
     public Future<Void> close() {
-        Promise<Void> closed = Promise.promise();
-        if (loop == null) {
-            closed.complete();
-        } else {
-            loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).addListener(done -> closed.complete());
-        }
-        return closed.future();
+        return loop == null
+                ? Future.succeededFuture()
+                : completion(loop.shutdownGracefully(0, 1, TimeUnit.SECONDS)).otherwiseEmpty();
+    }
+
+    private static Future<Void> completion(io.netty.util.concurrent.Future<?> operation) {
+        return Future.future(ended -> operation.addListener(done -> ended.complete(null, done.cause())));
     }
 }

@@ -84,14 +84,8 @@ final class DnsService {
             return;
         }
         if (fallback != null && answer != null && isValid(query) && zone.contains(query.name()) && isUnknown(answer)) {
-            forward(
-                    fallback,
-                    query,
-                    answer.code().equals(DnsResponseCode.NXDOMAIN) ? null : answer,
-                    limit,
-                    out,
-                    handler,
-                    startNanos);
+            DnsAnswer own = answer.code().equals(DnsResponseCode.NXDOMAIN) ? null : answer;
+            forward(fallback, query, own, limit, out, handler, startNanos);
             return;
         }
         DnsAnswer local = answer == null ? error(query, DnsResponseCode.REFUSED) : answer;
@@ -136,13 +130,8 @@ final class DnsService {
         int start = out.writerIndex();
         servers.forward(query, isStream(limit), response -> {
             if (response == null || (own != null && response.getShort(response.readerIndex() + ANSWER_COUNT_AT) == 0)) {
-                respond(
-                        query,
-                        own != null ? own : error(query, DnsResponseCode.SERVFAIL),
-                        limit,
-                        out,
-                        handler,
-                        startNanos);
+                DnsAnswer answer = own != null ? own : error(query, DnsResponseCode.SERVFAIL);
+                respond(query, answer, limit, out, handler, startNanos);
                 return;
             }
             Forwarder.write(query, response, limit, out);

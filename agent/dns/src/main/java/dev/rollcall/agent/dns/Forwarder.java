@@ -121,9 +121,8 @@ final class Forwarder {
         SharedQuery shared = inFlight.computeIfAbsent(key, missing -> new SharedQuery(key, query));
         shared.outcomes.add(outcome);
         if (shared.outcomes.size() == 1) {
-            new ForwardedQuery(
-                            loop, route, query, tcp, random.nextInt(1 << 16), shared::attemptTimedOut, shared::complete)
-                    .tryNext();
+            int id = random.nextInt(1 << 16);
+            new ForwardedQuery(loop, route, query, tcp, id, shared::attemptTimedOut, shared::complete).tryNext();
         }
     }
 

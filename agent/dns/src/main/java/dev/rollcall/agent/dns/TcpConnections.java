@@ -1,7 +1,6 @@
 package dev.rollcall.agent.dns;
 
 import io.netty.channel.Channel;
-import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
@@ -21,11 +20,10 @@ final class TcpConnections {
     /** Adds a connection. If there are too many, closes the one that has been idle the longest. */
     void opened(Channel connection) {
         if (byActivity.size() >= max) {
-            Iterator<Channel> idle = byActivity.iterator();
-            Channel leastActive = idle.next();
-            idle.remove();
+            Channel leastActive = byActivity.iterator().next();
+            byActivity.remove(leastActive);
             var unused = leastActive.close();
-            metrics.evicted.increment();
+            evicted();
         }
         byActivity.add(connection);
         size = byActivity.size();

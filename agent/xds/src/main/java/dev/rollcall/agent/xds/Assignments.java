@@ -60,15 +60,10 @@ final class Assignments {
             if (address != null && instance.port() != 0) {
                 // Unpaired surrogates are all encoded alike, which must not make two localities equal.
                 String zone = new String(instance.zone().getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
-                distinct.merge(
-                        new Socket(address, instance.port()),
-                        new Endpoint(
-                                NetUtil.toAddressString(address),
-                                instance.port(),
-                                zone,
-                                instance.effectiveWeight(),
-                                groups.apply(instance)),
-                        Assignments::merge);
+                String text = NetUtil.toAddressString(address);
+                Endpoint endpoint =
+                        new Endpoint(text, instance.port(), zone, instance.effectiveWeight(), groups.apply(instance));
+                distinct.merge(new Socket(address, instance.port()), endpoint, Assignments::merge);
             }
         }
         return List.copyOf(distinct.values());

@@ -162,13 +162,11 @@ final class HclFile {
         if (escape.group(1) != null) {
             return new byte[] {(byte) "\007\b\f\n\r\t\013\\\"".charAt("abfnrtv\\\"".indexOf(escape.group(1)))};
         }
-        if (escape.group(2) != null || escape.group(3) != null) {
-            return new byte[] {
-                (byte)
-                        (escape.group(2) != null
-                                ? Integer.parseInt(escape.group(2), 8)
-                                : Integer.parseInt(escape.group(3), 16))
-            };
+        if (escape.group(2) != null) {
+            return new byte[] {(byte) Integer.parseInt(escape.group(2), 8)};
+        }
+        if (escape.group(3) != null) {
+            return new byte[] {(byte) Integer.parseInt(escape.group(3), 16)};
         }
         int codePoint = Integer.parseInt(escape.group(4) != null ? escape.group(4) : escape.group(5), 16);
         return Character.toString(codePoint).getBytes(StandardCharsets.UTF_8);

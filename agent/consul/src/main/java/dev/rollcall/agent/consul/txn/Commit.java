@@ -109,14 +109,11 @@ final class Commit {
         List<Compare> compares = new ArrayList<>(present.values());
         for (Set<KeyRange> part : unwritten.values()) {
             for (List<KeyRange> group : groups(List.copyOf(part), size)) {
-                compares.add(TxnParts.unchangedSince(
-                        new KeyRange(
-                                group.get(0).start(),
-                                group.size() == 1
-                                        ? group.get(0).end()
-                                        : Collections.max(
-                                                group.stream().map(Changes::end).toList(), Changes.ORDER)),
-                        revision));
+                KeyRange first = group.get(0);
+                ByteString end =
+                        Collections.max(group.stream().map(Changes::end).toList(), Changes.ORDER);
+                KeyRange joined = group.size() == 1 ? first : new KeyRange(first.start(), end);
+                compares.add(TxnParts.unchangedSince(joined, revision));
             }
         }
         return compares;

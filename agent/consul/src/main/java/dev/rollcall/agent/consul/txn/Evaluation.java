@@ -73,11 +73,8 @@ final class Evaluation {
             case SET -> write(op, state, new KeyWrite.Always(), "");
             case CAS -> {
                 compare(op);
-                yield write(
-                        op,
-                        state,
-                        new KeyWrite.IfUnchanged(op.index()),
-                        "failed to set key " + key + ", index is stale");
+                String stale = "failed to set key " + key + ", index is stale";
+                yield write(op, state, new KeyWrite.IfUnchanged(op.index()), stale);
             }
             case LOCK -> op.session().isEmpty() ? "missing session" : lock(index, op, state, key);
             case UNLOCK ->

@@ -1,7 +1,6 @@
 package dev.rollcall.agent.consul.txn;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.client.RangeScan;
 import dev.rollcall.agent.consul.EntryList;
@@ -26,7 +25,6 @@ import org.jspecify.annotations.Nullable;
 public final class Results {
     private static final int PAGE_KEYS = 32;
 
-    private final EtcdClient client;
     private final KeyOperations keys;
     private final Snapshot snapshot;
     private final Revisions revisions;
@@ -44,14 +42,7 @@ public final class Results {
      */
     record Revisions(long before, long after, Map<ByteString, Long> created) {}
 
-    Results(
-            EtcdClient client,
-            KeyOperations keys,
-            Snapshot snapshot,
-            Revisions revisions,
-            boolean stale,
-            List<Result> results) {
-        this.client = client;
+    Results(KeyOperations keys, Snapshot snapshot, Revisions revisions, boolean stale, List<Result> results) {
         this.keys = keys;
         this.snapshot = snapshot;
         this.revisions = revisions;
@@ -109,9 +100,9 @@ public final class Results {
                 .setRevision(revisions.before())
                 .setSerializable(stale)
                 .build();
-        return new RangeScan(client, false)
+        return new RangeScan(keys.client(), false)
                 .page(request)
-                .compose(page -> EntryList.withDetails(client, page.getKvsList(), revisions.before(), stale)
+                .compose(page -> EntryList.withDetails(keys.client(), page.getKvsList(), revisions.before(), stale)
                         .map(stored -> {
                             for (int at = 0; at < stored.size(); at++) {
                                 ByteString storeKey = page.getKvs(at).getKey();

@@ -1,7 +1,6 @@
 package dev.rollcall.agent.consul.txn;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.agent.consul.KeyOperations;
@@ -22,7 +21,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -31,21 +29,8 @@ import java.util.stream.Stream;
  * Runs transactions. Each reads its keys at one revision, evaluates its operations, and writes their net effect on condition
  * that what it has relied on is still current; otherwise it starts again.
  */
-public final class Transactions {
+public record Transactions(KeyOperations keys, Sessions sessions) {
     private static final int PARALLEL_READS = 16;
-
-    private final EtcdClient client;
-    private final KeyOperations keys;
-    private final Sessions sessions;
-    private final BooleanSupplier authentication;
-
-    /** @param authentication whether the store checks permissions */
-    public Transactions(EtcdClient client, BooleanSupplier authentication, Sessions sessions) {
-        this.client = client;
-        this.keys = new KeyOperations(client, authentication);
-        this.sessions = sessions;
-        this.authentication = authentication;
-    }
 
     /** @param stale whether the data of any member will do; only for a transaction without writes */
     public Future<Outcome> run(List<Operation> operations, boolean stale) {
@@ -98,7 +83,7 @@ public final class Transactions {
                             keys.deletionOfAll(prefix).map(deletion -> snapshot.treeDeletions.put(prefix, deletion))));
             distinct(operations, Verb.LOCK, Operation::session)
                     .forEach(id -> reads.add(() -> readSession(id, snapshot)));
-            if (authentication.getAsBoolean() || operations.stream().anyMatch(Operation::isWrite)) {
+            if (keys.authentication().getAsBoolean() || operations.stream().anyMatch(Operation::isWrite)) {
                 distinct(operations, Verb.GET_TREE, Operation::key)
                         .forEach(prefix -> reads.add(() -> requireReadable(prefix)));
             }
@@ -129,7 +114,7 @@ public final class Transactions {
             KeyRange range = KeyRange.prefix(part);
             txn.addFailure(TxnParts.get(range.request().setSerializable(true)));
         }
-        return client.txn(txn.build());
+        return keys.client().txn(txn.build());
     }
 
     private Future<Outcome> evaluate(List<Operation> operations, Snapshot snapshot, boolean stale) {
@@ -146,11 +131,12 @@ public final class Transactions {
             TxnRequest txn = evaluation.commit();
             Future<Results.Revisions> committed = txn == null
                     ? Future.succeededFuture(new Results.Revisions(snapshot.revision, snapshot.revision, Map.of()))
-                    : client.txn(txn)
+                    : keys.client()
+                            .txn(txn)
                             .compose(response -> CompareAndRetry.ifWritten(response.getSucceeded(), response))
                             .map(response -> revisions(txn, response));
-            return committed.map(revisions -> new Outcome(
-                    List.of(), new Results(client, keys, snapshot, revisions, stale, evaluation.results())));
+            return committed.map(revisions ->
+                    new Outcome(List.of(), new Results(keys, snapshot, revisions, stale, evaluation.results())));
         });
     }
 

@@ -70,7 +70,7 @@ record Attributes(JsonObject json) {
     /** Returns the ids of the {@link #RENUMBERED} checks by their former ids. */
     Map<String, String> renumberedChecks(String serviceId) {
         String prefix = "service:" + serviceId + ":";
-        return object(RENUMBERED, new JsonObject()).stream()
+        return object(RENUMBERED).stream()
                 .collect(Collectors.toMap(each -> prefix + each.getKey(), each -> prefix + each.getValue()));
     }
 
@@ -91,7 +91,7 @@ record Attributes(JsonObject json) {
         return Boolean.TRUE.equals(json.getValue(key));
     }
 
-    JsonObject object(String key, JsonObject defaultValue) {
-        return json.getValue(key) instanceof JsonObject object ? object : defaultValue;
+    JsonObject object(String key) {
+        return json.getValue(key) instanceof JsonObject object ? object : new JsonObject();
     }
 }

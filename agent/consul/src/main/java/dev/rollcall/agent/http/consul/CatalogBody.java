@@ -71,11 +71,9 @@ record CatalogBody(
                         .orElse("");
         List<CheckDefinition> checks = new ArrayList<>(service == null ? List.of() : service.checks());
         List<NodeState.Check> nodeChecks = new ArrayList<>();
+        String address = service == null ? "" : Objects.requireNonNullElse(service.address(), node.address());
         for (JsonBody each : given) {
-            CheckDefinition check = check(
-                    each,
-                    serviceId,
-                    service == null ? "" : Objects.requireNonNullElse(service.address(), node.address()));
+            CheckDefinition check = check(each, serviceId, address);
             if (each.text("ServiceID").isEmpty() && check.action().equals(ExternalService.FIXED_STATUS)) {
                 nodeChecks.add(new NodeState.Check(
                         check.id(),

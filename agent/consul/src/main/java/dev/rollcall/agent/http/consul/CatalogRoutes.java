@@ -42,40 +42,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The routes of {@code /v1/catalog} and {@code /v1/health} that list services and their instances. */
-final class CatalogRoutes {
+record CatalogRoutes(
+        Lookup lookup,
+        Catalog catalog,
+        CatalogViews views,
+        NodeList nodes,
+        TableQueries queries,
+        AgentInfo agent,
+        NodeRoutes byNode,
+        ServiceTags serviceTags) {
     private static final Elements<ServiceEntry> HEALTH =
             new Elements<>(Schema.HEALTH, ServiceEntry::healthJson, ServiceEntry::healthJsonForFilter);
     private static final Elements<ServiceEntry> HEALTH_OF_AGENT =
             new Elements<>(Schema.HEALTH, ServiceEntry::healthJson);
     private static final Elements<ServiceEntry> CATALOG = new Elements<>(Schema.CATALOG, ServiceEntry::catalogJson);
-
-    private final Lookup lookup;
-    private final Catalog catalog;
-    private final CatalogViews views;
-    private final NodeList nodes;
-    private final TableQueries queries;
-    private final AgentInfo agent;
-    private final NodeRoutes byNode;
-    private final CheckDefinitions definitions;
-    private final ServiceTags serviceTags = new ServiceTags();
-
-    CatalogRoutes(
-            Lookup lookup,
-            Catalog catalog,
-            CatalogViews views,
-            NodeList nodes,
-            TableQueries queries,
-            AgentInfo agent,
-            CheckDefinitions definitions) {
-        this.lookup = lookup;
-        this.catalog = catalog;
-        this.views = views;
-        this.nodes = nodes;
-        this.queries = queries;
-        this.agent = agent;
-        this.definitions = definitions;
-        this.byNode = new NodeRoutes(catalog, views, queries, definitions);
-    }
 
     void datacenters(RoutingContext context) {
         ConsulResponse.json(context, new JsonArray().add(agent.datacenter()));
@@ -112,10 +92,10 @@ final class CatalogRoutes {
         Future<Boolean> hasServers = agent.server().getAsBoolean()
                 ? Future.succeededFuture(true)
                 : nodes.servers().map(servers -> !servers.isEmpty());
-        Topic<Selection> topic = Topic.all(
-                context,
-                catalog,
-                all -> all.paged() ? all.index() : serviceTags.of(all).index());
+        Topic<Selection> topic = new Topic<>(
+                () -> catalog.all(ApiRequest.of(context)),
+                all -> all.paged() ? all.index() : serviceTags.of(all).index(),
+                catalog::subscribe);
         TableQueries.read(
                 context,
                 hasServers,
@@ -248,7 +228,7 @@ final class CatalogRoutes {
         TableQueries.checkFilter(context, elements);
         queries.await(context, Topic.service(context, lookup, Labels.of(context.pathParam("name"))), found -> {
             ServiceView view = found.view();
-            definitions.read(context, elements.equals(CATALOG) ? List.of() : List.of(view), read -> {
+            byNode.definitions().read(context, elements.equals(CATALOG) ? List.of() : List.of(view), read -> {
                 Supplier<Stream<T>> entries =
                         () -> content.apply(nearFirst(context, view).map(entry -> entry.with(read)));
                 if (TableQueries.hasFilter(context)) {

@@ -151,19 +151,18 @@ final class ClusterRoutes {
     }
 
     private JsonObject member(Node node, boolean server) {
+        JsonObject tags = new JsonObject()
+                .put("build", Version.CONSUL + ":rollcall")
+                .put("dc", agent.datacenter())
+                .put("id", node.id())
+                .put("role", server ? "consul" : "node")
+                .put("segment", "")
+                .put("vsn", "2");
         return new JsonObject()
                 .put("Name", node.name())
                 .put("Addr", node.address())
                 .put("Port", SERF_PORT)
-                .put(
-                        "Tags",
-                        new JsonObject()
-                                .put("build", Version.CONSUL + ":rollcall")
-                                .put("dc", agent.datacenter())
-                                .put("id", node.id())
-                                .put("role", server ? "consul" : "node")
-                                .put("segment", "")
-                                .put("vsn", "2"))
+                .put("Tags", tags)
                 .put("Status", node.agent() == Nodes.Agent.ALIVE ? ALIVE : FAILED)
                 .put("ProtocolMin", 1)
                 .put("ProtocolMax", 5)
@@ -185,11 +184,9 @@ final class ClusterRoutes {
                     } else if (StoreErrors.isDenied(members.cause())) {
                         context.fail(members.cause());
                     } else {
+                        String cause = members.cause().getMessage();
                         ConsulResponse.error(
-                                context,
-                                500,
-                                "No cluster leader: the member list is not available: "
-                                        + members.cause().getMessage());
+                                context, 500, "No cluster leader: the member list is not available: " + cause);
                     }
                 }));
     }

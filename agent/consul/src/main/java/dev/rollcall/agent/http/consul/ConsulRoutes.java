@@ -103,10 +103,11 @@ public final class ConsulRoutes {
         TableQueries queries = new TableQueries(registry.table(), catalog, agent.datacenter(), lists, blockingQueries);
         CatalogViews views = new CatalogViews(catalog, nodeList, agent);
         CheckDefinitions definitions = new CheckDefinitions(external.services(), registry.table(), gate);
-        this.catalog = new CatalogRoutes(registry.table(), catalog, views, nodeList, queries, agent, definitions);
         this.nodes = new NodeRoutes(catalog, views, queries, definitions);
+        this.catalog =
+                new CatalogRoutes(registry.table(), catalog, views, nodeList, queries, agent, nodes, new ServiceTags());
         this.cluster = new ClusterRoutes(agent, nodes);
-        this.services = new ServiceRoutes(registry, queries, blockingQueries, agent, gate);
+        this.services = new ServiceRoutes(registry.services(), registry.table(), queries, blockingQueries, agent, gate);
         this.registration = new RegistrationRoutes(registrar, registry.services(), agent.name());
     }
 

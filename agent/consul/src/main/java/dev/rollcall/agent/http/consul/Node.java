@@ -33,13 +33,8 @@ record Node(String name, String address, String datacenter, long index, NodeStat
         InstanceDetails details = instance.details();
         // Agents of earlier releases do not write their address.
         String address = details.agentAddress().isEmpty() ? instance.address() : details.agentAddress();
-        return new Node(
-                instance.agent().id(),
-                address,
-                datacenter,
-                index,
-                NodeState.decode(details.node()),
-                details.external() ? Agent.NONE : Agent.ALIVE);
+        Agent agent = details.external() ? Agent.NONE : Agent.ALIVE;
+        return new Node(instance.agent().id(), address, datacenter, index, NodeState.decode(details.node()), agent);
     }
 
     /** Returns the id that was given, or one that depends only on the name. */

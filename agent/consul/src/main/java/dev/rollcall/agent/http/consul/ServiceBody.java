@@ -92,12 +92,9 @@ public final class ServiceBody {
         boolean ofRun = parsed.stream().anyMatch(CheckDefinition::isHeartbeatOfRun);
         for (CheckDefinition each : parsed) {
             boolean starting = ofRun && each.initialStatus() == Status.CRITICAL;
+            CheckDefinition named = each.withHeartbeatByName();
             service.check(
-                    starting
-                            ? each.withHeartbeatByName().toBuilder()
-                                    .initialStatus(Status.STARTING)
-                                    .build()
-                            : each.withHeartbeatByName());
+                    starting ? named.toBuilder().initialStatus(Status.STARTING).build() : named);
         }
         // There are no ACLs. The others are fields of a service that the client has read.
         body.ignore("Token", "Service", "Datacenter", "ContentHash", "CreateIndex", "ModifyIndex");

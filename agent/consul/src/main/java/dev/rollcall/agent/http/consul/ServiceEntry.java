@@ -51,13 +51,8 @@ record ServiceEntry(
     ServiceEntry withShare(int weight) {
         InstanceDetails details = instance.details();
         ServiceAttributes weighted = details.attributes().withWeights(new StatusWeights(weight, weight));
-        return new ServiceEntry(
-                instance.withDetails(details.withAttributes(weighted)),
-                attributes,
-                node,
-                index,
-                definitions,
-                weight == 0);
+        Instance shown = instance.withDetails(details.withAttributes(weighted));
+        return new ServiceEntry(shown, attributes, node, index, definitions, weight == 0);
     }
 
     JsonObject definitionOf(String check) {
@@ -158,7 +153,7 @@ record ServiceEntry(
 
     /** Copies only the validated fields: Go clients read names in any case, and reject a whole list for one wrong type, even for 1.0. */
     private JsonObject taggedAddresses() {
-        JsonObject stored = attributes.object(Attributes.TAGGED_ADDRESSES, new JsonObject());
+        JsonObject stored = attributes.object(Attributes.TAGGED_ADDRESSES);
         JsonObject addresses = new JsonObject();
         String family = Node.family(instance.address());
         InstanceDetails details = instance.details();

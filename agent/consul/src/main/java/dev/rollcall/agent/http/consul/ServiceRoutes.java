@@ -13,7 +13,6 @@ import dev.rollcall.agent.http.consul.query.TableQueries;
 import dev.rollcall.agent.http.consul.query.TableQueries.Elements;
 import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.net.text.Labels;
-import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.check.CheckView;
 import dev.rollcall.registry.local.LocalService;
@@ -39,20 +38,19 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Routes below {@code /v1/agent} that read the services of this agent and their health. */
-final class ServiceRoutes {
+record ServiceRoutes(
+        LocalServices services,
+        Lookup lookup,
+        TableQueries queries,
+        BlockingQueries waiting,
+        AgentInfo agent,
+        Gate gate) {
     private static final Elements<Local> SERVICES =
             new Elements<>(Schema.SERVICES, service -> service.entry().serviceJson());
     private static final String MAINTENANCE = "maintenance";
     /** As in Consul; 429 is a warning for load balancers and for Consul's HTTP checks. */
     private static final Map<String, Integer> HEALTH_STATUS =
             Map.of(Check.PASSING, 200, Check.WARNING, 429, Check.CRITICAL, 503, MAINTENANCE, 503);
-
-    private final LocalServices services;
-    private final Lookup lookup;
-    private final TableQueries queries;
-    private final BlockingQueries waiting;
-    private final AgentInfo agent;
-    private final Gate gate;
 
     /** A local service. Its checks have their current output, which is not in the catalog. */
     private record Local(ServiceEntry entry, List<Check> checks, boolean ownAddress) {
@@ -78,15 +76,6 @@ final class ServiceRoutes {
                     services.stream().flatMap(one -> one.allChecks().stream()).toList();
             return all.stream().anyMatch(Check::isMaintenance) ? MAINTENANCE : Check.worst(all);
         }
-    }
-
-    ServiceRoutes(Registry registry, TableQueries queries, BlockingQueries waiting, AgentInfo agent, Gate gate) {
-        this.gate = gate;
-        this.services = registry.services();
-        this.lookup = registry.table();
-        this.queries = queries;
-        this.waiting = waiting;
-        this.agent = agent;
     }
 
     /** As in Consul, an agent does not list the check of its own health. */
@@ -237,11 +226,9 @@ final class ServiceRoutes {
                     .putHeader(HttpHeaders.CONTENT_TYPE, "text/plain; charset=utf-8")
                     .end(Bodies.of(context, status));
         } else {
-            queries.send(
-                    context,
-                    new ListResponses.Format<Local>(
-                                    begin, end, service -> ConsulResponse.pieces(context, "", health(service)))
-                            .parts(found.iterator()));
+            ListResponses.Format<Local> format =
+                    new ListResponses.Format<>(begin, end, one -> ConsulResponse.pieces(context, "", health(one)));
+            queries.send(context, format.parts(found.iterator()));
         }
     }
 

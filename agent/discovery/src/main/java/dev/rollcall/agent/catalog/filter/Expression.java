@@ -1,14 +1,13 @@
 package dev.rollcall.agent.catalog.filter;
 
-import com.google.re2j.Pattern;
 import dev.rollcall.registry.model.Instance;
 import java.util.List;
 
 /**
- * Syntax tree of a filter. Negated operators ({@code !=}, {@code not in}, ..) are a {@link Not} around the plain
- * operator, also for a missing metadata key. On a missing key only {@link Empty} is true.
+ * Condition of a filter. The records are the parts that an index can evaluate. Negated operators ({@code !=}, {@code not in}, ..)
+ * invert the plain operator, also for a missing metadata key. On a missing key only {@code is empty} is true.
  */
-public sealed interface Expression {
+public interface Expression {
     /**
      * Whether an instance matches. The time is linear in the size of its record.
      *
@@ -42,14 +41,6 @@ public sealed interface Expression {
         }
     }
 
-    /** True if the operand is false. */
-    record Not(Expression operand) implements Expression {
-        @Override
-        public boolean test(Instance instance, Runnable checkpoint) {
-            return !operand.test(instance, checkpoint);
-        }
-    }
-
     /** Text equality. */
     record TextEqual(Selector selector, String value) implements Expression {
         @Override
@@ -77,31 +68,6 @@ public sealed interface Expression {
                 case LIST -> instance.tags().contains(value);
                 case MAP -> instance.meta().containsKey(value);
                 default -> selector.hasText(instance, text -> text.contains(value));
-            };
-        }
-    }
-
-    /** True if a regular expression matches a part of a text. */
-    record Matches(Selector selector, Pattern pattern) implements Expression {
-        @Override
-        public boolean test(Instance instance, Runnable checkpoint) {
-            checkpoint.run();
-            return selector.hasText(
-                    instance,
-                    text -> pattern.matcher(InterruptibleText.of(text, checkpoint))
-                            .find());
-        }
-    }
-
-    /** True if a text, the tags or the metadata are empty, or if the metadata key is missing. */
-    record Empty(Selector selector) implements Expression {
-        @Override
-        public boolean test(Instance instance, Runnable checkpoint) {
-            checkpoint.run();
-            return switch (selector.kind()) {
-                case LIST -> instance.tags().isEmpty();
-                case MAP -> instance.meta().isEmpty();
-                default -> !selector.hasText(instance, text -> !text.isEmpty());
             };
         }
     }

@@ -2,10 +2,8 @@ package dev.rollcall.agent.catalog.filter;
 
 import dev.rollcall.agent.catalog.filter.FilterFields.Kind;
 import dev.rollcall.registry.model.Instance;
-import java.util.Arrays;
 import java.util.Map;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Fields of an instance record that a filter can test, named as in its JSON. */
@@ -44,11 +42,6 @@ public enum Field {
             }
         }
         return SYNONYMS.get(path);
-    }
-
-    /** Returns all names, for error messages. */
-    static String names() {
-        return Arrays.stream(values()).map(field -> field.path).collect(Collectors.joining(", "));
     }
 
     /** Returns the value of a {@link Kind#TEXT} field. */

@@ -33,7 +33,7 @@ public final class Filter {
             throw new FilterException(MAX_LENGTH + 1, "longer than " + MAX_LENGTH + " characters");
         }
         try {
-            return Parser.parse(Lexer.split(text), fields);
+            return Parser.parse(new Lexer(text).split(), fields);
         } catch (FilterException wrong) {
             throw wrong.in(text);
         }

@@ -2,7 +2,9 @@ package dev.rollcall.agent.catalog.filter;
 
 import com.google.re2j.Pattern;
 import dev.rollcall.net.text.Labels;
+import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /** Fields of instance records, as {@link Expression}s. */
 final class InstanceFields implements FilterFields<Selector, Expression> {
@@ -20,14 +22,14 @@ final class InstanceFields implements FilterFields<Selector, Expression> {
         Field field = Field.named(String.join(".", path));
         if (field == null) {
             throw new FilterException(
-                    position, "unknown field '" + String.join(".", path) + "': valid fields are " + Field.names());
+                    position, "unknown field '" + String.join(".", path) + "': valid fields are " + names());
         }
         return new Selector(field, null);
     }
 
     @Override
     public String names() {
-        return Field.names();
+        return Arrays.stream(Field.values()).map(field -> field.path).collect(Collectors.joining(", "));
     }
 
     @Override
@@ -59,19 +61,34 @@ final class InstanceFields implements FilterFields<Selector, Expression> {
         return new Expression.Contains(selector, value);
     }
 
+    /** True if a regular expression matches a part of a text. */
     @Override
     public Expression matches(Selector selector, Pattern pattern) {
-        return new Expression.Matches(selector, pattern);
+        return (instance, checkpoint) -> {
+            checkpoint.run();
+            return selector.hasText(
+                    instance,
+                    text -> pattern.matcher(InterruptibleText.of(text, checkpoint))
+                            .find());
+        };
     }
 
+    /** True if a text, the tags or the metadata are empty, or if the metadata key is missing. */
     @Override
     public Expression empty(Selector selector) {
-        return new Expression.Empty(selector);
+        return (instance, checkpoint) -> {
+            checkpoint.run();
+            return switch (selector.kind()) {
+                case LIST -> instance.tags().isEmpty();
+                case MAP -> instance.meta().isEmpty();
+                default -> !selector.hasText(instance, text -> !text.isEmpty());
+            };
+        };
     }
 
     @Override
     public Expression not(Expression operand) {
-        return new Expression.Not(operand);
+        return (instance, checkpoint) -> !operand.test(instance, checkpoint);
     }
 
     @Override

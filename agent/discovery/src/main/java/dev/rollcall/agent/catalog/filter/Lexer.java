@@ -13,16 +13,12 @@ final class Lexer {
     private final List<Token> tokens = new ArrayList<>();
     private int at;
 
-    private Lexer(String text) {
+    Lexer(String text) {
         this.text = text;
     }
 
     /** Returns all tokens; the last one is {@link Kind#END}. */
-    static List<Token> split(String text) {
-        return new Lexer(text).split();
-    }
-
-    private List<Token> split() {
+    List<Token> split() {
         while (at < text.length()) {
             char next = text.charAt(at);
             if (isSpace(next)) {

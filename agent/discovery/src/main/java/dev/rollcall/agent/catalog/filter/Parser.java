@@ -3,6 +3,7 @@ package dev.rollcall.agent.catalog.filter;
 import dev.rollcall.agent.catalog.filter.FilterFields.Operator;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -46,27 +47,24 @@ final class Parser<S, E> {
     }
 
     private E or() {
-        List<E> operands = joined("or", this::and);
-        return operands.size() == 1 ? operands.get(0) : fields.or(operands);
+        return joined("or", this::and, fields::or);
     }
 
     private E and() {
-        List<E> operands = joined("and", this::not);
-        return operands.size() == 1 ? operands.get(0) : fields.and(operands);
+        return joined("and", this::not, fields::and);
     }
 
-    private List<E> joined(String word, Supplier<E> operand) {
+    private E joined(String word, Supplier<E> operand, Function<List<E>, E> join) {
         List<E> operands = new ArrayList<>();
         do {
             operands.add(operand.get());
         } while (skip(word));
-        return List.copyOf(operands);
+        return operands.size() == 1 ? operands.get(0) : join.apply(List.copyOf(operands));
     }
 
     private E not() {
         Token first = peek();
-        if (first.isWord("not")) {
-            at++;
+        if (skip("not")) {
             return fields.not(nested(first, this::not));
         }
         if (!first.isSymbol("(")) {

@@ -1,4 +1,4 @@
-/** The {@code ?filter=} language: parser, syntax tree and evaluation. No threads, no I/O, no Hazelcast. */
+/** The {@code ?filter=} language: parser, conditions and evaluation. No threads, no I/O, no Hazelcast. */
 @NullMarked
 @API(status = API.Status.INTERNAL)
 package dev.rollcall.agent.catalog.filter;

@@ -18,11 +18,11 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.TableSnapshot;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -154,14 +154,11 @@ public final class HazelcastIndex implements InstanceIndex {
 
     @Override
     public List<Instance> find(Expression expression) {
-        List<Instance> found = new ArrayList<>();
-        for (String key : map.localKeySet(IndexPredicates.predicate(expression))) {
-            IndexedInstance entry = entries.get(key);
-            if (entry != null) {
-                found.add(entry.instance());
-            }
-        }
-        return found;
+        return map.localKeySet(IndexPredicates.predicate(expression)).stream()
+                .map(entries::get)
+                .filter(Objects::nonNull)
+                .map(IndexedInstance::instance)
+                .toList();
     }
 
     /** Terminates Hazelcast without a graceful shutdown, because there is no data to save. */

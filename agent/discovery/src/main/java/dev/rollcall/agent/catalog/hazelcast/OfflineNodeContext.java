@@ -29,7 +29,7 @@ final class OfflineNodeContext extends DefaultNodeContext {
 
     @Override
     public Joiner createJoiner(Node node) {
-        return new LoneMember(node);
+        return new LoneMember(node, System.currentTimeMillis());
     }
 
     @Override
@@ -76,13 +76,7 @@ final class OfflineNodeContext extends DefaultNodeContext {
     }
 
     /** Never searches for other members. */
-    private static final class LoneMember implements Joiner {
-        private final Node node;
-        private final long startTime = System.currentTimeMillis();
-
-        LoneMember(Node node) {
-            this.node = node;
-        }
+    private record LoneMember(Node node, long startTime) implements Joiner {
 
         @Override
         public void join() {

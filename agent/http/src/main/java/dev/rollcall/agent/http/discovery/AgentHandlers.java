@@ -6,15 +6,18 @@ import dev.rollcall.agent.access.Permit;
 import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.agent.access.Refusals;
 import dev.rollcall.agent.catalog.Catalog;
+import dev.rollcall.agent.catalog.CatalogStatus;
+import dev.rollcall.agent.catalog.RegistryCapacity;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.Parameters;
 import dev.rollcall.agent.http.Problem;
 import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.agent.registration.Registrar;
 import dev.rollcall.net.text.Labels;
-import dev.rollcall.registry.Registry;
+import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.local.DrainCancelledException;
 import dev.rollcall.registry.local.Handover;
+import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.buffer.Buffer;
@@ -25,53 +28,31 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeoutException;
 
-/** Handlers for the local services of this agent: status, draining and handover. */
-final class AgentHandlers {
+/**
+ * Handlers for the local services of this agent: status, draining and handover.
+ *
+ * @param responses without a limit of its own
+ */
+record AgentHandlers(
+        LocalServices services,
+        EndpointTable table,
+        Registrar registrar,
+        AgentView agent,
+        Catalog catalog,
+        ListResponses responses,
+        Gate gate) {
     static final int MAX_BODY_BYTES = 16 * 1024;
     private static final List<String> DRAIN_FIELDS = List.of("service", "undo", "untilRestart");
     private static final List<String> HANDOVER_FIELDS = List.of("for", "undo");
-
-    private final LocalServices services;
-    private final EndpointTable table;
-    private final AgentView agent;
-    private final Catalog catalog;
-    private final Gate gate;
-    private final Registrar registrar;
-    private final ListResponses responses;
-
-    /** @param responses without a limit of its own */
-    AgentHandlers(
-            Registry registry,
-            Registrar registrar,
-            AgentView agent,
-            Catalog catalog,
-            ListResponses responses,
-            Gate gate) {
-        this.gate = gate;
-        this.registrar = registrar;
-        this.responses = responses;
-        this.services = registry.services();
-        this.table = registry.table();
-        this.agent = agent;
-        this.catalog = catalog;
-    }
 
     void show(RoutingContext context) {
         ReadScope scope = ReadScope.of(ApiRequest.of(context));
         LocalViews.of(ApiRequest.of(context), services, gate)
                 .compose(local -> scope.filter(gate.refusals().registrations(), Refusals.Registration::service)
                         .compose(refused -> scope.coversAll().onSuccess(readsAll -> {
-                            ListBody<?> body = ResponseBodies.agent(
-                                    agent,
-                                    table,
-                                    catalog.status(),
-                                    services.checkProblems().current(),
-                                    local,
-                                    gate,
-                                    refused);
+                            ListBody<?> body = describe(local, refused);
                             // The warnings name services.
-                            body = body.put(
-                                    "warnings", readsAll ? gate.tolerated().toJson() : new JsonArray());
+                            body.put("warnings", readsAll ? gate.tolerated().toJson() : new JsonArray());
                             JsonObject xds = agent.xds().apply(readsAll);
                             DiscoveryRoutes.jsonHead(context);
                             responses.send(context, (xds == null ? body : body.put("xds", xds)).parts("", ""));
@@ -79,26 +60,60 @@ final class AgentHandlers {
                 .onFailure(context::fail);
     }
 
+    private ListBody<LocalService> describe(List<LocalService> local, List<Refusals.Registration> refused) {
+        CatalogStatus index = catalog.status();
+        ProbeProblems.Current checkProblem = services.checkProblems().current();
+        JsonObject head = new JsonObject()
+                .put("id", agent.id())
+                .put("role", agent.role())
+                .put("upstream", agent.upstream().get())
+                .put("checkProblem", checkProblem == null ? null : checkProblem.text())
+                .put(
+                        "catalog",
+                        new JsonObject()
+                                .put("state", index.state().text())
+                                .put("instances", index.instances())
+                                .put("bytes", index.bytes())
+                                .put("problem", index.problem()));
+        head.put(
+                "table",
+                new JsonObject()
+                        .put("holds", table.holdsAll() ? "all" : "used")
+                        .put("services", table.heldServices())
+                        .put("bytes", table.heapBytes())
+                        .put("limitBytes", table.maxBytes()));
+        if (agent.holdsStore().getAsBoolean()) {
+            head.put(
+                    "capacity",
+                    JsonObject.of("instances", table.ordinaryInstances(), "limit", RegistryCapacity.of(table)));
+        }
+        head.put("authentication", gate.isAuthenticationEnabled());
+        if (!refused.isEmpty()) {
+            JsonArray refusals = new JsonArray();
+            refused.forEach(one -> refusals.add(JsonObject.of("service", one.service(), "refusal", one.reason())
+                    .put("time", one.time().toString())));
+            head.put("refusals", refusals);
+        }
+        return new ListBody<>(head, "services", local, ResponseBodies::localService);
+    }
+
     void drain(RoutingContext context, Buffer received) {
-        RequestBody body = RequestBody.parse(received.length() == 0 ? Buffer.buffer("{}") : received, DRAIN_FIELDS);
+        RequestBody body = RequestBody.parse(received, DRAIN_FIELDS);
         if (DRAIN_FIELDS.stream().anyMatch(body::isNull)) {
             throw RequestBody.invalid("a field is null: give it a value, or leave it out");
         }
         boolean wait = Parameters.exactFlag(context, "wait");
         String service = body.has("service") ? Labels.of(body.text("service")) : null;
         Registrar.Drain kind = body.flag("untilRestart") ? Registrar.Drain.UNTIL_RESTART : Registrar.Drain.LASTING;
+        Permit permit = Permit.of(ApiRequest.of(context));
         registrar
-                .drain(
-                        Permit.of(ApiRequest.of(context)),
-                        service,
-                        body.flag("undo") ? Registrar.Drain.NONE : kind,
-                        wait)
+                .drain(permit, service, body.flag("undo") ? Registrar.Drain.NONE : kind, wait)
                 .onSuccess(local -> DiscoveryRoutes.json(context, ResponseBodies.drained(local)))
                 .onFailure(cause -> sendError(context, cause));
     }
 
     void handover(RoutingContext context, Buffer received) {
-        RequestBody body = RequestBody.parse(received.length() == 0 ? Buffer.buffer("{}") : received, HANDOVER_FIELDS);
+        RequestBody body = RequestBody.parse(received, HANDOVER_FIELDS);
         if (context.queryParams().contains("for") || (body.flag("undo") && body.has("for"))) {
             throw RequestBody.invalid("send the body {\"for\":\"60s\"}, {\"undo\":true}, or none");
         }

@@ -159,13 +159,11 @@ public final class AgentListRoutes {
 
     /** A voter may have any user. Such a record counts as that of the member with its name only if there is no trusted one. */
     private static boolean mayBeMember(Entry entry, List<Entry> stored) {
-        return entry.claimant().isEmpty()
-                || (!entry.agent().role().equals("client")
-                        && stored.stream()
-                                .noneMatch(other -> other.claimant().isEmpty()
-                                        && other.agent()
-                                                .id()
-                                                .equals(entry.agent().id())));
+        AgentRecord agent = entry.agent();
+        Predicate<Entry> trusted =
+                other -> other.claimant().isEmpty() && other.agent().id().equals(agent.id());
+        return trusted.test(entry)
+                || (!agent.role().equals("client") && stored.stream().noneMatch(trusted));
     }
 
     private static Entry ofMember(String name, JsonObject row) {

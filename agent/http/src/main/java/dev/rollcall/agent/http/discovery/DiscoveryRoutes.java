@@ -124,7 +124,7 @@ public final class DiscoveryRoutes {
         this.losses = new LossConfirmationHandler(registry.table());
         this.catalog = catalog;
         this.dns = dns;
-        this.agent = new AgentHandlers(registry, registrar, agent, catalog, lookups, gate);
+        this.agent = new AgentHandlers(registry.services(), registry.table(), registrar, agent, catalog, lookups, gate);
         this.limits = limits;
         this.lists = new ListResponses(limits.lists());
     }

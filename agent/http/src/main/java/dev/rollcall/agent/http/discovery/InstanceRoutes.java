@@ -136,7 +136,7 @@ public final class InstanceRoutes {
             List<String> fields, BiFunction<RoutingContext, RequestBody, Future<JsonObject>> handler) {
         return context -> bodies.read(
                 context,
-                body -> Future.succeededFuture(body.length == 0 ? Buffer.buffer("{}") : Buffer.buffer(body))
+                body -> Future.succeededFuture(Buffer.buffer(body))
                         .compose(json -> handler.apply(context, RequestBody.parse(json, fields))));
     }
 
@@ -170,15 +170,10 @@ public final class InstanceRoutes {
         }
         String name = DiscoveryRoutes.serviceOf(context);
         String id = context.pathParam("id");
+        String check = context.pathParam("check");
         return registrar
                 .checks()
-                .report(
-                        permit(context),
-                        name,
-                        id,
-                        context.pathParam("check"),
-                        Status.parse(status),
-                        body.text("output"))
+                .report(permit(context), name, id, check, Status.parse(status), body.text("output"))
                 .map(InstanceRoutes::labels);
     }
 

@@ -21,7 +21,7 @@ final class RequestBody extends JsonReader {
     }
 
     static RequestBody parse(Buffer body, List<String> fields) {
-        JsonObject json = parseObject("the body", body.toString());
+        JsonObject json = parseObject("the body", body.length() == 0 ? "{}" : body.toString());
         if (!StandardCharsets.UTF_8.newEncoder().canEncode(json.encode())) {
             throw invalid("a text contains half of a surrogate pair");
         }

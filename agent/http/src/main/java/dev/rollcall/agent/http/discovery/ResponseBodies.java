@@ -1,18 +1,12 @@
 package dev.rollcall.agent.http.discovery;
 
-import dev.rollcall.agent.access.Gate;
-import dev.rollcall.agent.access.Refusals;
-import dev.rollcall.agent.catalog.CatalogStatus;
 import dev.rollcall.agent.catalog.PagedList;
-import dev.rollcall.agent.catalog.RegistryCapacity;
 import dev.rollcall.agent.catalog.Selection;
 import dev.rollcall.agent.http.ListResponses;
-import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
@@ -201,49 +195,6 @@ final class ResponseBodies {
         return first.size() == second.size() && IntStream.range(0, first.size()).allMatch(same);
     }
 
-    /** @param checkProblem why the agent cannot run health checks; null if it can */
-    static ListBody<LocalService> agent(
-            AgentView agent,
-            EndpointTable table,
-            CatalogStatus catalog,
-            ProbeProblems.@Nullable Current checkProblem,
-            List<LocalService> services,
-            Gate gate,
-            List<Refusals.Registration> refused) {
-        JsonObject head = new JsonObject()
-                .put("id", agent.id())
-                .put("role", agent.role())
-                .put("upstream", agent.upstream().get())
-                .put("checkProblem", checkProblem == null ? null : checkProblem.text())
-                .put(
-                        "catalog",
-                        new JsonObject()
-                                .put("state", catalog.state().text())
-                                .put("instances", catalog.instances())
-                                .put("bytes", catalog.bytes())
-                                .put("problem", catalog.problem()));
-        head.put(
-                "table",
-                new JsonObject()
-                        .put("holds", table.holdsAll() ? "all" : "used")
-                        .put("services", table.heldServices())
-                        .put("bytes", table.heapBytes())
-                        .put("limitBytes", table.maxBytes()));
-        if (agent.holdsStore().getAsBoolean()) {
-            head.put(
-                    "capacity",
-                    JsonObject.of("instances", table.ordinaryInstances(), "limit", RegistryCapacity.of(table)));
-        }
-        head.put("authentication", gate.isAuthenticationEnabled());
-        if (!refused.isEmpty()) {
-            JsonArray refusals = new JsonArray();
-            refused.forEach(one -> refusals.add(JsonObject.of("service", one.service(), "refusal", one.reason())
-                    .put("time", one.time().toString())));
-            head.put("refusals", refusals);
-        }
-        return new ListBody<>(head, "services", services, ResponseBodies::localService);
-    }
-
     static JsonObject drained(List<LocalService> services) {
         JsonArray array = new JsonArray();
         for (LocalService service : services) {
@@ -254,7 +205,7 @@ final class ResponseBodies {
         return new JsonObject().put("services", array);
     }
 
-    private static JsonObject localService(LocalService service) {
+    static JsonObject localService(LocalService service) {
         JsonArray checks = new JsonArray();
         service.checks().forEach(check -> checks.add(check.toJson()));
         JsonObject record = record(service.instance());

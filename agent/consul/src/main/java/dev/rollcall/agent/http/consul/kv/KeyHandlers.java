@@ -1,7 +1,6 @@
 package dev.rollcall.agent.http.consul.kv;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.consul.EntryList;
 import dev.rollcall.agent.consul.KeyList;
@@ -27,13 +26,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Handlers of {@code /v1/kv}. */
-record KeyHandlers(
-        EtcdClient client,
-        KeyOperations keys,
-        Sessions sessions,
-        QueryRunner queries,
-        BodyMemory memory,
-        BodyReader bodies) {
+record KeyHandlers(KeyOperations keys, Sessions sessions, QueryRunner queries, BodyMemory memory, BodyReader bodies) {
     private static final String PATH = "/v1/kv/";
 
     void get(RoutingContext context) {
@@ -46,14 +39,15 @@ record KeyHandlers(
                             ? parameters.get("separator")
                             : context.request().getParam("seperator", ""));
             queries.run(context, List.of(KeyRange.prefix(StoreKeys.value(key))), mode -> {
-                KeyList names = new KeyList(client, key, separator, mode.stale());
+                KeyList names = new KeyList(keys.client(), key, separator, mode.stale());
                 return StoreList.send(context, mode, names, memory, key.isEmpty());
             });
         } else if (parameters.contains("recurse")) {
             queries.run(
                     context,
                     List.of(KeyRange.prefix(StoreKeys.value(key)), KeyRange.prefix(StoreKeys.lock(key))),
-                    mode -> StoreList.send(context, mode, new EntryList(client, key, mode.stale()), memory, false));
+                    mode -> StoreList.send(
+                            context, mode, new EntryList(keys.client(), key, mode.stale()), memory, false));
         } else {
             requireKey(key);
             queries.run(
@@ -64,7 +58,7 @@ record KeyHandlers(
                             () -> memory.queued() > 0,
                             stream -> memory.hold(
                                     KvRoutes.MAX_VALUE_BYTES,
-                                    () -> keys.read(key, mode.stale()).compose(state -> {
+                                    () -> keys.read(key, mode.stale(), 0).compose(state -> {
                                         if (state.isUnchangedSince(mode.awaitedIndex())) {
                                             return Future.failedFuture(new QueryRunner.Unchanged(state.revision()));
                                         }

@@ -126,14 +126,9 @@ public final class KvRoutes {
         KeyOperations keys = new KeyOperations(client, gate::isAuthenticationEnabled);
         BodyReader bodies = new BodyReader(memory, MAX_VALUE_BYTES);
         return new Handlers(
-                new KeyHandlers(client, keys, sessions, queries, memory, bodies),
+                new KeyHandlers(keys, sessions, queries, memory, bodies),
                 new SessionHandlers(sessions, queries, memory, bodies),
-                new TxnHandler(
-                        new Transactions(client, gate::isAuthenticationEnabled, sessions),
-                        gate,
-                        queries,
-                        txnMemory,
-                        memory));
+                new TxnHandler(new Transactions(keys, sessions), gate, queries, txnMemory, memory));
     }
 
     private Handlers handlers(RoutingContext context) {

@@ -12,7 +12,6 @@ import io.vertx.core.Promise;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
@@ -79,33 +78,25 @@ record QueryRunner(BlockingQueries blockingQueries, RangeWatches watches, Backen
         long index = blocking.index();
         long timeoutMs = blocking.timeoutMs();
         long startNanos = System.nanoTime();
-        await(
-                        context,
-                        keys,
-                        index,
-                        timeoutMs,
+        await(context, keys, index, timeoutMs)
+                .compose(
                         changed -> query.respond(changed ? new Mode(false, 0, index, 0) : new Mode(false, index, 0, 0)))
-                .recover(cause -> cause instanceof Unchanged unchanged
-                        ? await(
-                                context,
-                                keys,
-                                unchanged.revision,
-                                Math.max(1, timeoutMs - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos)),
-                                changed -> query.respond(new Mode(false, changed ? 0 : index, 0, 0)))
-                        : Future.failedFuture(cause))
+                .recover(cause -> {
+                    if (!(cause instanceof Unchanged unchanged)) {
+                        return Future.failedFuture(cause);
+                    }
+                    long leftMs = timeoutMs - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+                    return await(context, keys, unchanged.revision, Math.max(1, leftMs))
+                            .compose(changed -> query.respond(new Mode(false, changed ? 0 : index, 0, 0)));
+                })
                 .onFailure(context::fail);
     }
 
-    /** @param respond is told whether the keys may have changed after the revision */
-    private Future<Void> await(
-            RoutingContext context,
-            List<KeyRange> keys,
-            long revision,
-            long timeoutMs,
-            Function<Boolean, Future<Void>> respond) {
+    /** Completes with whether the keys may have changed after the revision. */
+    private Future<Boolean> await(RoutingContext context, List<KeyRange> keys, long revision, long timeoutMs) {
         Promise<Boolean> changed = Promise.promise();
         blockingQueries.await(
                 context, timeoutMs, wake -> watches.subscribe(backend, keys, revision, wake), changed::complete);
-        return changed.future().compose(respond);
+        return changed.future();
     }
 }

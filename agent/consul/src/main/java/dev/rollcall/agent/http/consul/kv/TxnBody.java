@@ -91,20 +91,16 @@ final class TxnBody {
 
     /** The command base64 breaks its output into lines, which Consul accepts. */
     private static ByteString value(String base64) {
+        String joined = base64.replace("\r", "").replace("\n", "");
         try {
-            return UnsafeByteOperations.unsafeWrap(
-                    Base64.getDecoder().decode(padded(base64.replace("\r", "").replace("\n", ""))));
+            // Without this check, most plain words would pass for Base64.
+            if (joined.length() % 4 == 0) {
+                return UnsafeByteOperations.unsafeWrap(Base64.getDecoder().decode(joined));
+            }
         } catch (IllegalArgumentException notBase64) {
-            throw malformed("illegal base64 data: encode each Value with Base64");
+            // Reported below.
         }
-    }
-
-    /** Without this check, most plain words would pass for Base64. */
-    private static String padded(String base64) {
-        if (base64.length() % 4 != 0) {
-            throw new IllegalArgumentException();
-        }
-        return base64;
+        throw malformed("illegal base64 data: encode each Value with Base64");
     }
 
     private static RejectedException malformed(String reason) {

@@ -1,8 +1,6 @@
 package dev.rollcall.agent.http.consul.query;
 
 import dev.rollcall.agent.access.ReadScope;
-import dev.rollcall.agent.catalog.Catalog;
-import dev.rollcall.agent.catalog.Selection;
 import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.Subscription;
@@ -29,10 +27,5 @@ public record Topic<S extends Lookup.Result>(
                 () -> scope.read(name, () -> lookup.find(name)),
                 found -> found.view().index(),
                 listener -> lookup.subscribe(name, (view, reset) -> listener.run()));
-    }
-
-    /** Returns the topic of all services that a request may read. */
-    public static Topic<Selection> all(RoutingContext context, Catalog catalog, ToLongFunction<Selection> index) {
-        return new Topic<>(() -> catalog.all(ApiRequest.of(context)), index, catalog::subscribe);
     }
 }
