@@ -15,11 +15,10 @@ import picocli.CommandLine.Parameters;
             "An agent that vanished without stopping in order stays in the list for an hour."
         },
         footer = {"", "Example: rollcall agents"})
-final class AgentsCommand extends RemoteCommand {
+final class AgentsCommand extends RemoteCommand implements Runnable {
     @Override
-    public Integer call() {
+    public void run() {
         list(this, "/v1/agents", "no agent is listed yet");
-        return 0;
     }
 
     private static void list(RemoteCommand command, String path, String ifEmpty) {
@@ -71,12 +70,12 @@ final class AgentsCommand extends RemoteCommand {
                 "SERVICES are the services beside each agent, which a change is likely to affect."
             },
             footer = {"", "Example: rollcall consumers orders"})
-    static final class Consumers extends RemoteCommand {
+    static final class Consumers extends RemoteCommand implements Runnable {
         @Parameters(paramLabel = "SERVICE", description = "name of the service")
         private String service = "";
 
         @Override
-        public Integer call() {
+        public void run() {
             InstanceName name = InstanceName.ofService(this, service);
             JsonReader subset = agentHttp().subset(service);
             if (subset != null) {
@@ -84,7 +83,6 @@ final class AgentsCommand extends RemoteCommand {
                 report("agents record only the service that a client uses, so this is for all of " + name);
             }
             list(this, name.servicePath() + "/consumers", "no client has used '" + name + "' in the last hour");
-            return 0;
         }
     }
 }

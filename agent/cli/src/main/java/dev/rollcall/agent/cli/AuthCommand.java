@@ -76,10 +76,9 @@ final class AuthCommand {
             grant(name, role);
         }
 
-        final Integer report(JsonObject result, String last) {
+        final void report(JsonObject result, String last) {
             lines.add(last);
             printResult(result.put("passwordFiles", passwordFiles), String.join("\n", lines));
-            return 0;
         }
 
         static Permission prefix(Permission.Type type, String prefix) {
@@ -102,9 +101,9 @@ final class AuthCommand {
                 "Voters continue without a restart. Client agents need --agent-user from then on: see grant-service."
             },
             footer = {"", "Example: rollcall auth init --endpoints 10.0.0.1:2379"})
-    static final class Init extends Change {
+    static final class Init extends Change implements Runnable {
         @Override
-        public Integer call() {
+        public void run() {
             String voter = TokenFormats.VOTER_USER;
             addRole(ROOT, List.of());
             user(ROOT, ROOT);
@@ -115,7 +114,7 @@ final class AuthCommand {
                             prefix(Permission.Type.READWRITE, "rollcall-voters/")));
             user(voter, voter);
             change(EtcdError.ROLE_EXISTS, EtcdMethod.AUTH_ENABLE, AuthEnableRequest.getDefaultInstance());
-            return report(
+            report(
                     JsonObject.of("enabled", true),
                     "authentication is enabled; next: rollcall auth grant-service SERVICE");
         }
@@ -128,7 +127,7 @@ final class AuthCommand {
                 "The password of a new user is read from the directory, or created there."
             },
             footer = {"", "Example: rollcall auth grant-service 'team-a-*'"})
-    static final class GrantService extends Change {
+    static final class GrantService extends Change implements Runnable {
         private static final Pattern AGENT_RECORDS = Pattern.compile("rollcall/agents/((?:[\\w.-]|%40)+)/");
 
         @Parameters(paramLabel = "SERVICE", description = "a name, or a prefix that ends with *")
@@ -141,7 +140,7 @@ final class AuthCommand {
         private @Nullable String owner;
 
         @Override
-        public Integer call() {
+        public void run() {
             boolean isPrefix = service.matches("[a-z0-9][a-z0-9-]{0,61}\\*");
             if (!isPrefix && !Labels.isName(service)) {
                 throw usage("'" + service + "' is not a service name: use letters, digits and _ . : @ -,"
@@ -171,7 +170,7 @@ final class AuthCommand {
             separateAgentRecords(role);
             user(user, role);
             grantAgentRecords(user);
-            return report(
+            report(
                     JsonObject.of("user", user, "role", role),
                     "user " + user + " may change " + service + ": start its agents with --agent-user " + user
                             + " --agent-password-file FILE");

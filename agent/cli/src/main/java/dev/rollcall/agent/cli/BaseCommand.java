@@ -1,6 +1,9 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.net.text.PlainText;
+import dev.rollcall.registry.model.InvalidServiceException;
 import java.io.PrintWriter;
+import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
@@ -22,10 +25,28 @@ public abstract class BaseCommand {
         return spec.commandLine().getErr();
     }
 
+    /** Prints a line on standard error, so that the output can still be parsed. */
+    final void report(String line) {
+        err().println("rollcall: " + PlainText.escape(line));
+    }
+
     /** Throws a usage error if the options are invalid. */
     protected final void refuseIf(boolean invalid, String message) {
         if (invalid) {
             throw usage(message);
+        }
+    }
+
+    protected final void requireRange(String option, int value, int max) {
+        refuseIf(value < 1 || value > max, option + ": 1 to " + max + " expected, not " + value);
+    }
+
+    /** Returns the result of a parser of options. Its refusal is a usage error, whose message begins with the prefix. */
+    final <T> T parse(String prefix, Supplier<T> parser) {
+        try {
+            return parser.get();
+        } catch (IllegalArgumentException | InvalidServiceException e) {
+            throw usage(prefix + e.getMessage());
         }
     }
 

@@ -8,10 +8,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -37,7 +34,7 @@ final class CertsCommand {
                 "",
                 "Keep ca.key and peer-ca.key secret, because they can create users and members. Agents do not need them."
             })
-    static final class Init extends BaseCommand implements Callable<Integer> {
+    static final class Init extends BaseCommand implements Runnable {
         private static final Duration CA_VALIDITY = Duration.ofDays(3_650);
         private static final List<String> LOCAL = List.of("localhost", "127.0.0.1", "::1");
 
@@ -80,7 +77,7 @@ final class CertsCommand {
         private int days = 365;
 
         @Override
-        public Integer call() {
+        public void run() {
             for (String host :
                     Stream.concat(hosts.stream(), agentHosts.stream()).toList()) {
                 check(
@@ -92,8 +89,7 @@ final class CertsCommand {
                 check(user, "[A-Za-z0-9@._-]+", "a user name of letters, digits, '@', '.', '_' and '-'");
             }
             refuseIf(days < 1, "--days must be at least 1");
-            Set<String> names = new LinkedHashSet<>(hosts);
-            names.addAll(LOCAL);
+            List<String> names = withLocal(hosts);
             Validity validity = Validity.of(Duration.ofDays(days));
             try {
                 CertificateDirectory certificates =
@@ -102,12 +98,10 @@ final class CertsCommand {
                 print(certificates.caFile(), "certificate authority of the client port, for all agents and clients");
                 print(peers.caFile(), "certificate authority of the peer port, for members only");
                 // Members are also clients of each other's client port.
-                print(certificates.issue("server", null, Use.PEER, List.copyOf(names), validity), "client port");
-                print(peers.issue("peer", null, Use.PEER, List.copyOf(names), validity), "peer port");
-                Set<String> ofAgents = new LinkedHashSet<>(agentHosts);
-                ofAgents.addAll(LOCAL);
+                print(certificates.issue("server", null, Use.PEER, names, validity), "client port");
+                print(peers.issue("peer", null, Use.PEER, names, validity), "peer port");
                 print(
-                        certificates.issue("agent", null, Use.PEER, List.copyOf(ofAgents), validity),
+                        certificates.issue("agent", null, Use.PEER, withLocal(agentHosts), validity),
                         "client agents, which need only these and ca.crt");
                 for (String user : users) {
                     print(certificates.issue("client-" + user, user, Use.CLIENT, List.of(), validity), "user " + user);
@@ -115,7 +109,10 @@ final class CertsCommand {
             } catch (IOException e) {
                 throw new CommandException("cannot create certificates: " + e.getMessage());
             }
-            return 0;
+        }
+
+        private static List<String> withLocal(List<String> names) {
+            return Stream.concat(names.stream(), LOCAL.stream()).distinct().toList();
         }
 
         private void check(String value, String pattern, String expected) {

@@ -6,6 +6,7 @@ import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -18,7 +19,7 @@ import picocli.CommandLine.Parameters;
             "It needs the permission to change the service. Exit code 1 if an output is not available."
         },
         footer = {"", "Example: rollcall checks orders orders-2"})
-final class ChecksCommand extends RemoteCommand {
+final class ChecksCommand extends RemoteCommand implements Callable<Integer> {
     /** Each instance costs writes to the store. */
     private static final int MAX_INSTANCES = 20;
 

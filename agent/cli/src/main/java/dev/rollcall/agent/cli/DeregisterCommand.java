@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
         name = "deregister",
         description = "Removes an external instance, which rollcall register has added.",
         footer = {"", "Example: rollcall deregister db"})
-final class DeregisterCommand extends RemoteCommand {
+final class DeregisterCommand extends RemoteCommand implements Runnable {
     private static final int MAX_NAMED_IDS = 10;
 
     @Parameters(index = "0", paramLabel = "SERVICE", description = "name of the service, or SERVICE/ID")
@@ -26,7 +26,7 @@ final class DeregisterCommand extends RemoteCommand {
     private @Nullable String id;
 
     @Override
-    public Integer call() {
+    public void run() {
         InstanceName name = InstanceName.parse(this, service, id);
         AgentHttp http = agentHttp();
         name.requireWhole(http);
@@ -34,7 +34,6 @@ final class DeregisterCommand extends RemoteCommand {
         String path = "/v1/external/" + name.label() + "/" + HttpCall.escape(instance);
         JsonReader removed = http.send("DELETE", path, "", "id", AgentHttp.OWNER_TIMEOUT);
         printResult(removed.source(), name.service() + "/" + instance + " is deregistered");
-        return 0;
     }
 
     private static String onlyId(AgentHttp http, String service) {

@@ -11,6 +11,7 @@ import io.vertx.core.json.JsonObject;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +26,7 @@ import picocli.CommandLine.Option;
                     + " machine of a service that cannot register. It changes no service and no member."
         },
         footer = {"", "Example: rollcall doctor --endpoints n1:2379,n2:2379,n3:2379"})
-final class DoctorCommand extends RemoteCommand {
+final class DoctorCommand extends RemoteCommand implements Callable<Integer> {
     /** A new leader is elected within this time. */
     private static final long SECOND_LOOK_MS = 2_000;
 

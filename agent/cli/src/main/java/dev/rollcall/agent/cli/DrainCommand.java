@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
             "Example: rollcall drain --wait orders",
             "         rollcall drain orders/orders-2 --reason 'new disk' --for 2h"
         })
-final class DrainCommand extends RemoteCommand {
+final class DrainCommand extends RemoteCommand implements Runnable {
     private static final String UNTIL_RESTART = "ROLLCALL_DRAIN_UNTIL_RESTART";
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
     /** Longer than any reasonable drain delay. */
@@ -62,7 +62,7 @@ final class DrainCommand extends RemoteCommand {
     private OverrideOptions override = new OverrideOptions();
 
     @Override
-    public Integer call() {
+    public void run() {
         refuseIf(wait && undo, "--wait and --undo contradict each other");
         refuseIf(undo && override.hasEnd(), "--undo takes no --for or --until");
         refuseIf(service == null && id != null, "--id needs the name of the service");
@@ -78,7 +78,7 @@ final class DrainCommand extends RemoteCommand {
             if (undo) {
                 warnIfStillDraining(instance);
             }
-            return 0;
+            return;
         }
         requireOneAgent();
         if (override.isGiven()) {
@@ -86,7 +86,6 @@ final class DrainCommand extends RemoteCommand {
         } else {
             drainOwn(untilRestart || (!undo && untilRestartByDefault()));
         }
-        return 0;
     }
 
     private boolean untilRestartByDefault() {

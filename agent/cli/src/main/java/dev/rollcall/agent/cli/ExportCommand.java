@@ -40,7 +40,7 @@ final class ExportCommand {
                 "Stop the clients first: the exit code is 1 if one has changed the store during the copy."
             },
             footer = {"", "Example: rollcall export etcd --endpoints 10.0.0.1:2379 --to 10.0.0.5:2379"})
-    static final class Etcd extends RootCommand {
+    static final class Etcd extends RootCommand implements Runnable {
         /** Above what the source can reach until its clients have moved. */
         private static final long REVISION_MARGIN = 1_000_000_000;
 
@@ -84,14 +84,9 @@ final class ExportCommand {
         private final List<String> generated = new ArrayList<>();
 
         @Override
-        public Integer call() {
+        public void run() {
             TlsOptions targetTls = new TlsOptions("--to-", ca, certificate, key, skipVerification);
-            List<Endpoint> targets;
-            try {
-                targets = targetTls.parse(to);
-            } catch (IllegalArgumentException e) {
-                throw usage("--to: " + e.getMessage());
-            }
+            List<Endpoint> targets = parse("--to: ", () -> targetTls.parse(to));
             CredentialOptions.Login login = targetLogin();
             try (BlockingEtcdClient source = etcdClient();
                     BlockingEtcdClient target = new BlockingEtcdClient(targets, targetTls.credentials(), null)) {
@@ -104,7 +99,7 @@ final class ExportCommand {
                         "");
                 EtcdStore.Client into = new Calls(target, () -> login == null ? null : logIn(target, login), "to-");
                 into.logIn();
-                return report(new EtcdExport(
+                report(new EtcdExport(
                                 new EtcdStore("the source at " + endpoints().get(0), from),
                                 new EtcdStore("etcd at " + targets.get(0), into),
                                 wholeTtl,
@@ -144,7 +139,7 @@ final class ExportCommand {
             return PasswordFile.readOrCreate(file);
         }
 
-        private Integer report(EtcdExport.Result result) {
+        private void report(EtcdExport.Result result) {
             List<String> notes = notes(result);
             JsonObject json = new JsonObject()
                     .put("revision", result.revision())
@@ -169,7 +164,6 @@ final class ExportCommand {
                 throw new CommandException("the source was written during the copy, so etcd lacks the changes of "
                         + result.laterWrite() + ": stop the clients, and repeat the copy into an empty etcd");
             }
-            return 0;
         }
 
         private List<String> notes(EtcdExport.Result result) {

@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
                     + " over; without one, they expire at the end of the time."
         },
         footer = {"", "Example: rollcall handover && systemctl restart rollcall"})
-final class HandoverCommand extends RemoteCommand {
+final class HandoverCommand extends RemoteCommand implements Runnable {
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
     @Option(
@@ -29,7 +29,7 @@ final class HandoverCommand extends RemoteCommand {
     private boolean undo;
 
     @Override
-    public Integer call() {
+    public void run() {
         requireOneAgent();
         refuseIf(undo && duration != null, "--undo takes no --for");
         JsonObject request = duration != null ? JsonObject.of("for", duration) : JsonObject.of("undo", undo);
@@ -53,6 +53,5 @@ final class HandoverCommand extends RemoteCommand {
                                 ? "the next stop of " + agent + " drains its instances"
                                 : "stop and start " + agent + " before " + result.text("until")
                                         + ": its instances stay listed until then"));
-        return 0;
     }
 }

@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
             "Example: rollcall history orders --since 1h",
             "         rollcall history orders --since 03:00 --until 03:30"
         })
-final class HistoryCommand extends RemoteCommand {
+final class HistoryCommand extends RemoteCommand implements Runnable {
     /** Maximum number of events in one response. */
     private static final int PAGE = 1_000;
 
@@ -50,7 +50,7 @@ final class HistoryCommand extends RemoteCommand {
     private int limit = 100;
 
     @Override
-    public Integer call() {
+    public void run() {
         refuseIf(limit < 1, "--limit must be at least 1");
         AgentHttp http = agentHttp();
         JsonReader history = read(http, Labels.of(service), event -> true);
@@ -74,7 +74,6 @@ final class HistoryCommand extends RemoteCommand {
         } else {
             print(events);
         }
-        return 0;
     }
 
     /** Reads as many pages as the limit needs, and returns them as one response. */

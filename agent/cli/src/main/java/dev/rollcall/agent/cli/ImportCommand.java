@@ -46,7 +46,7 @@ final class ImportCommand {
                 "",
                 "Example: rollcall import consul --from 10.0.0.7:8500 --endpoints 10.0.0.1:2379"
             })
-    static final class Consul extends RemoteCommand {
+    static final class Consul extends RemoteCommand implements Runnable {
         /** The scheme, the host and port, and a path. */
         private static final Pattern ADDRESS = Pattern.compile("(?i)(https?://)?([^/@]+)(/(?!/)[!-~]*?)??/?");
 
@@ -114,7 +114,7 @@ final class ImportCommand {
         private boolean dryRun;
 
         @Override
-        public Integer call() {
+        public void run() {
             for (String scope : List.of("CONSUL_NAMESPACE", "CONSUL_PARTITION")) {
                 if (!"default".equals(Objects.requireNonNullElse(given(null, scope), "default"))) {
                     throw usage(scope + " is set, but only the default one can be copied: unset it");
@@ -132,7 +132,6 @@ final class ImportCommand {
                 throw new CommandException("items that are not copied: " + missing
                         + (different > 0 && !overwrite ? "; --overwrite replaces those that differ" : ""));
             }
-            return 0;
         }
 
         /** The first endpoint at which an agent responds. */
@@ -196,13 +195,9 @@ final class ImportCommand {
                     !isOn("CONSUL_HTTP_SSL_VERIFY", true));
             HttpCall.Client client = new HttpCall.Client(
                     https ? options.credentials() : null, given(serverName, "CONSUL_TLS_SERVER_NAME"), headers());
-            try {
-                Endpoint endpoint = Endpoint.parse((https ? "https://" : "") + host);
-                return new ConsulApi(
-                        "Consul", client, endpoint, Objects.requireNonNullElse(parts.group(3), ""), datacenter);
-            } catch (IllegalArgumentException e) {
-                throw usage("--from: " + e.getMessage());
-            }
+            Endpoint endpoint = parse("--from: ", () -> Endpoint.parse((https ? "https://" : "") + host));
+            return new ConsulApi(
+                    "Consul", client, endpoint, Objects.requireNonNullElse(parts.group(3), ""), datacenter);
         }
 
         private Map<String, String> headers() {

@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
             "Example: rollcall instances orders --watch",
             "         rollcall instances --filter 'zone == \"eu-1\" and meta.version != \"7\"'"
         })
-final class InstancesCommand extends RemoteCommand {
+final class InstancesCommand extends RemoteCommand implements Runnable {
     @Parameters(
             arity = "0..1",
             paramLabel = "SERVICE",
@@ -43,10 +43,10 @@ final class InstancesCommand extends RemoteCommand {
     private boolean watch;
 
     @Override
-    public Integer call() {
+    public void run() {
         if (watch) {
             new LiveView(out(), err(), json()).follow(this::frame);
-            return 0;
+            return;
         }
         JsonReader listing = read(this::report);
         boolean none = listing.children("instances").isEmpty();
@@ -56,7 +56,6 @@ final class InstancesCommand extends RemoteCommand {
         if (none) {
             throw new CommandException(none());
         }
-        return 0;
     }
 
     /** Returns the response of the agent, with the results of its own checks. */

@@ -13,6 +13,8 @@ import dev.rollcall.storage.api.ResponseHeader;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.util.Base64;
+import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -31,7 +33,7 @@ final class KvCommand {
                     "Prints a key, or all keys with a prefix: key and value on separate lines. Exit code 1 if KEY does"
                             + " not exist.",
             footer = {"", "Example: rollcall kv get config/limit"})
-    static final class Get extends RemoteCommand {
+    static final class Get extends RemoteCommand implements Runnable {
         @Mixin
         private KeyOptions range = new KeyOptions();
 
@@ -50,7 +52,7 @@ final class KvCommand {
         private boolean serializable;
 
         @Override
-        public Integer call() {
+        public void run() {
             warnIfNegative("--rev", revision);
             warnIfNegative("--limit", limit);
             RangeRequest request = range.keys()
@@ -63,7 +65,7 @@ final class KvCommand {
             RangeResponse response = send(EtcdMethod.RANGE, request, RangeResponse.parser());
             if (json()) {
                 JsonArray pairs = new JsonArray();
-                response.getKvsList().forEach(pair -> pairs.add(KeyValueJson.json(pair)));
+                response.getKvsList().forEach(pair -> pairs.add(KvCommand.json(pair)));
                 out().println(revisionJson(response.getHeader())
                         .put("count", response.getCount())
                         .put("more", response.getMore())
@@ -80,7 +82,6 @@ final class KvCommand {
             if (response.getKvsCount() == 0 && !range.isPrefix()) {
                 throw new CommandException("key '" + range.text() + "' does not exist");
             }
-            return 0;
         }
     }
 
@@ -88,7 +89,7 @@ final class KvCommand {
             name = "put",
             description = "Sets a key.",
             footer = {"", "Example: rollcall kv put config/limit 100"})
-    static final class Put extends RemoteCommand {
+    static final class Put extends RemoteCommand implements Callable<Integer> {
         @Parameters(index = "0", paramLabel = "KEY", description = "the key")
         private String key = "";
 
@@ -132,12 +133,12 @@ final class KvCommand {
             name = "del",
             description = "Deletes a key, or all keys with a prefix, and prints the number of deleted keys.",
             footer = {"", "Example: rollcall kv del --prefix config/"})
-    static final class Del extends RemoteCommand {
+    static final class Del extends RemoteCommand implements Runnable {
         @Mixin
         private KeyOptions range = new KeyOptions();
 
         @Override
-        public Integer call() {
+        public void run() {
             DeleteRangeRequest request = DeleteRangeRequest.newBuilder()
                     .setKey(range.keys().start())
                     .setRangeEnd(range.keys().end())
@@ -145,7 +146,25 @@ final class KvCommand {
             DeleteRangeResponse response = send(EtcdMethod.DELETE_RANGE, request, DeleteRangeResponse.parser());
             JsonObject result = revisionJson(response.getHeader()).put("deleted", response.getDeleted());
             printResult(result, Long.toString(response.getDeleted()));
-            return 0;
+        }
+    }
+
+    /** Converts a key and its value to JSON: as text if they are valid UTF-8, else in Base64 under another name. */
+    static JsonObject json(KeyValue pair) {
+        JsonObject json = new JsonObject();
+        put(json, "key", pair.getKey());
+        put(json, "value", pair.getValue());
+        return json.put("createRevision", pair.getCreateRevision())
+                .put("modRevision", pair.getModRevision())
+                .put("version", pair.getVersion())
+                .put("lease", pair.getLease() == 0 ? null : Long.toHexString(pair.getLease()));
+    }
+
+    private static void put(JsonObject json, String name, ByteString bytes) {
+        if (bytes.isValidUtf8()) {
+            json.put(name, bytes.toStringUtf8());
+        } else {
+            json.put(name + "Base64", Base64.getEncoder().encodeToString(bytes.toByteArray()));
         }
     }
 

@@ -7,6 +7,7 @@ import dev.rollcall.storage.api.WatchRequest;
 import dev.rollcall.storage.api.WatchResponse;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -15,7 +16,7 @@ import picocli.CommandLine.Option;
         name = "watch",
         description = "Prints changes of a key, or of all keys with a prefix, until interrupted or disconnected.",
         footer = {"", "Example: rollcall kv watch --prefix rollcall/endpoints/orders/"})
-final class KvWatchCommand extends RemoteCommand {
+final class KvWatchCommand extends RemoteCommand implements Callable<Integer> {
     @Mixin
     private KeyOptions range = new KeyOptions();
 
@@ -29,8 +30,8 @@ final class KvWatchCommand extends RemoteCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        requireNotNegative("--rev", revision);
-        requireNotNegative("--count", count);
+        refuseIf(revision < 0, "--rev must not be negative");
+        refuseIf(count < 0, "--count must not be negative");
         WatchRequest request = WatchRequest.newBuilder()
                 .setCreateRequest(WatchCreateRequest.newBuilder()
                         .setKey(range.keys().start())
@@ -73,7 +74,7 @@ final class KvWatchCommand extends RemoteCommand {
     private void show(Event event) {
         if (json()) {
             JsonObject json = new JsonObject().put("type", event.getType().name());
-            out().println(json.mergeIn(KeyValueJson.json(event.getKv())).encode());
+            out().println(json.mergeIn(KvCommand.json(event.getKv())).encode());
         } else {
             out().println(event.getType().name());
             println(event.getKv().getKey());

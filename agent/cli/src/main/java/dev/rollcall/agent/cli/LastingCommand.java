@@ -3,6 +3,7 @@ package dev.rollcall.agent.cli;
 import dev.rollcall.agent.base.GoDuration;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.IModelTransformer;
@@ -11,7 +12,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.TypeConversionException;
 
 /** Base class of commands that outlast logins, certificates and restarts of their agent. */
-abstract class LastingCommand extends RemoteCommand {
+abstract class LastingCommand extends RemoteCommand implements Callable<Integer> {
     private static final int UNAUTHORIZED = 401;
 
     private @Nullable AgentHttp http;

@@ -37,18 +37,17 @@ final class MemberCommand {
     static final String MEMBER = "hexadecimal ID, or name of a member that has been started";
 
     /** Base class of commands that change one member. The name of each is a verb that ends with e. */
-    abstract static class ChangeCommand extends RemoteCommand {
+    abstract static class ChangeCommand extends RemoteCommand implements Runnable {
         @Parameters(index = "0", paramLabel = "MEMBER", description = MEMBER)
         private String member = "";
 
         @Override
-        public final Integer call() {
+        public final void run() {
             try (BlockingEtcdClient calls = etcdClient()) {
                 long id = idOf(calls, member);
                 JsonArray members = MemberCommand.json(change(calls, id));
                 out().println(json() ? members.encode() : "member " + Long.toHexString(id) + " " + name() + "d");
             }
-            return 0;
         }
 
         /** Makes the change and returns the new member list. */
@@ -62,7 +61,7 @@ final class MemberCommand {
                 "A new voter counts towards the quorum before it is started: add a learner first and promote it later."
             },
             footer = {"", "Example: rollcall member add n4 --learner --peer-urls http://n4:2380"})
-    static final class Add extends RemoteCommand {
+    static final class Add extends RemoteCommand implements Runnable {
         @Parameters(index = "0", paramLabel = "NAME", description = "name of the new member")
         private String name = "";
 
@@ -79,7 +78,7 @@ final class MemberCommand {
         private boolean learner;
 
         @Override
-        public Integer call() {
+        public void run() {
             MemberAddRequest request = MemberAddRequest.newBuilder()
                     .addAllPeerURLs(peerUrls)
                     .setIsLearner(learner)
@@ -100,14 +99,13 @@ final class MemberCommand {
             Member added = response.getMember();
             if (json()) {
                 out().println(MemberCommand.json(response.getMembersList()).encode());
-                return 0;
+                return;
             }
             out().println("member " + Long.toHexString(added.getID()) + " added; start it with");
             out().println("  --name " + name + " \\");
             out().println("  --initial-advertise-peer-urls " + String.join(",", added.getPeerURLsList()) + " \\");
             out().println("  --initial-cluster " + initialCluster(response.getMembersList(), added.getID()) + " \\");
             out().println("  --initial-cluster-state existing");
-            return 0;
         }
 
         /** A new member on another host could not connect to members that advertise a loopback address. */
@@ -205,9 +203,9 @@ final class MemberCommand {
             name = "list",
             description = "Lists the cluster's members. For their state, use rollcall members.",
             footer = {"", "Example: rollcall member list --endpoints n1:2379"})
-    static final class ListAll extends RemoteCommand {
+    static final class ListAll extends RemoteCommand implements Runnable {
         @Override
-        public Integer call() {
+        public void run() {
             List<Member> members;
             try (BlockingEtcdClient calls = etcdClient()) {
                 members = list(calls);
@@ -222,7 +220,6 @@ final class MemberCommand {
                         String.join(",", member.getClientURLsList()));
             }
             out().println(json() ? MemberCommand.json(members).encode() : table.text());
-            return 0;
         }
     }
 

@@ -10,13 +10,13 @@ import picocli.CommandLine.Command;
         name = "members",
         description = "Shows the state of the cluster members. Unreachable members have no term and applied index.",
         footer = {"", "Example: rollcall members --endpoints n1:2379,n2:2379"})
-final class MembersCommand extends RemoteCommand {
+final class MembersCommand extends RemoteCommand implements Runnable {
     @Override
-    public Integer call() {
+    public void run() {
         JsonReader body = agentHttp().get("/v1/members", HttpResult.ARRAY);
         if (json()) {
             out().println(body.source().getJsonArray(HttpResult.ARRAY).encode());
-            return 0;
+            return;
         }
         Table table = new Table("ID", "NAME", "ROLE", "LEADER", "TERM", "APPLIED", "PEER URLS", "CLIENT URLS");
         List<JsonReader> members = body.children(HttpResult.ARRAY);
@@ -38,6 +38,5 @@ final class MembersCommand extends RemoteCommand {
                 out().println("\nAutopilot: " + PlainText.escape(change));
             }
         }
-        return 0;
     }
 }

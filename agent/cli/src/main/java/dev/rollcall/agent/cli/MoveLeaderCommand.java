@@ -14,12 +14,12 @@ import picocli.CommandLine.Parameters;
         name = "move-leader",
         description = "Transfers leadership to a member. The endpoints must include the current leader.",
         footer = {"", "Example: rollcall move-leader n2 --endpoints n1:2379,n2:2379,n3:2379"})
-final class MoveLeaderCommand extends RemoteCommand {
+final class MoveLeaderCommand extends RemoteCommand implements Runnable {
     @Parameters(index = "0", paramLabel = "MEMBER", description = MemberCommand.MEMBER)
     private String member = "";
 
     @Override
-    public Integer call() {
+    public void run() {
         try (BlockingEtcdClient calls = etcdClient()) {
             long id = MemberCommand.idOf(calls, member);
             MoveLeaderRequest request =
@@ -29,7 +29,6 @@ final class MoveLeaderCommand extends RemoteCommand {
             String hexId = Long.toHexString(id);
             printResult(new JsonObject().put("leader", hexId), "member " + hexId + " is now the leader");
         }
-        return 0;
     }
 
     private static Endpoint leader(BlockingEtcdClient calls, List<Endpoint> endpoints) {

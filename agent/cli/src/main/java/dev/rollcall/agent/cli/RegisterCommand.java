@@ -2,7 +2,6 @@ package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.cli.http.RegisteredNames;
 import dev.rollcall.registry.model.CheckTags;
-import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.NamedPorts;
 import io.vertx.core.json.JsonArray;
@@ -26,7 +25,7 @@ import picocli.CommandLine.Parameters;
             "Example: rollcall register db --address 10.0.0.9 --port 5432 \\",
             "           --check tcp://10.0.0.9:5432"
         })
-final class RegisterCommand extends RemoteCommand {
+final class RegisterCommand extends RemoteCommand implements Runnable {
     @Parameters(paramLabel = "SERVICE", description = "name of the service, or SERVICE/ID")
     private String service = "";
 
@@ -73,21 +72,15 @@ final class RegisterCommand extends RemoteCommand {
     private @Nullable String timeout;
 
     @Override
-    public Integer call() {
+    public void run() {
         InstanceName name = InstanceName.parse(this, service, id);
         if (checks.isEmpty() && tagChecks.isEmpty() && (interval != null || timeout != null)) {
             throw usage("--check-interval and --check-timeout need a --check");
         }
-        JsonObject request;
-        try {
-            request = request(name);
-        } catch (InvalidServiceException e) {
-            throw usage(String.valueOf(e.getMessage()));
-        }
+        JsonObject request = parse("", () -> request(name));
         JsonReader added = agentHttp().send("POST", "/v1/external", request.encode(), "id", AgentHttp.OWNER_TIMEOUT);
         String instance = RegisteredNames.service(added) + "/" + (name.hasId() ? name.id() : added.text("id"));
         printResult(added.source(), instance + " is registered, status " + added.text("status"));
-        return 0;
     }
 
     private JsonObject request(InstanceName name) {

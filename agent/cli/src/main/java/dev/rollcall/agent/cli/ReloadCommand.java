@@ -14,11 +14,11 @@ import picocli.CommandLine.Command;
             "Only services that have changed are touched. If a file is invalid, nothing changes and the exit code is 1."
         },
         footer = {"", "Example: rollcall reload"})
-final class ReloadCommand extends RemoteCommand {
+final class ReloadCommand extends RemoteCommand implements Runnable {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @Override
-    public Integer call() {
+    public void run() {
         requireOneAgent();
         JsonReader result = agentHttp().send("POST", "/v1/agent/reload", "", "added", TIMEOUT);
         if (!json()) {
@@ -29,6 +29,5 @@ final class ReloadCommand extends RemoteCommand {
                 .map(PlainText::escape)
                 .toList();
         printResult(result.source(), lines.isEmpty() ? "no service has changed" : String.join("\n", lines));
-        return 0;
     }
 }

@@ -6,18 +6,16 @@ import com.google.protobuf.Parser;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.tls.TlsCredentials;
-import dev.rollcall.net.text.PlainText;
 import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Base class of commands that connect to an agent: endpoints, credentials and output format. */
-public abstract class RemoteCommand extends BaseCommand implements Callable<Integer> {
+public abstract class RemoteCommand extends BaseCommand {
     /** Output format. */
     enum Format {
         table,
@@ -93,11 +91,7 @@ public abstract class RemoteCommand extends BaseCommand implements Callable<Inte
 
     /** The endpoints. An invalid one is a usage error. */
     protected final List<Endpoint> endpoints() {
-        try {
-            return tls.parse(endpoints);
-        } catch (IllegalArgumentException e) {
-            throw usage(String.valueOf(e.getMessage()));
-        }
+        return parse("", () -> tls.parse(endpoints));
     }
 
     /** Certificates for endpoints with TLS; null to trust the authorities of the system. */
@@ -152,16 +146,7 @@ public abstract class RemoteCommand extends BaseCommand implements Callable<Inte
 
     /** Prints a key or value, which need not be valid text. */
     final void println(ByteString line) {
-        if (out() instanceof BinaryPrintWriter lines) {
-            lines.println(line);
-        } else {
-            out().println(line.toStringUtf8());
-        }
-    }
-
-    /** Prints a line on standard error, so that the output can still be parsed. */
-    final void report(String line) {
-        err().println("rollcall: " + PlainText.escape(line));
+        ((BinaryPrintWriter) out()).println(line);
     }
 
     final void requireOneAgent() {
@@ -176,10 +161,6 @@ public abstract class RemoteCommand extends BaseCommand implements Callable<Inte
     /** Name of the command. */
     protected final String name() {
         return spec().name();
-    }
-
-    final void requireNotNegative(String option, long value) {
-        refuseIf(value < 0, option + " must not be negative");
     }
 
     /** For options that etcd reads as not set if they are negative. */

@@ -16,16 +16,16 @@ import picocli.CommandLine.ParentCommand;
         description = "Lists the services with their number of endpoints and instances.",
         subcommands = ServicesCommand.Confirm.class,
         footer = {"", "Example: rollcall services -w json"})
-final class ServicesCommand extends RemoteCommand {
+final class ServicesCommand extends RemoteCommand implements Runnable {
     @Mixin
     private FilterOption filter = new FilterOption();
 
     @Override
-    public Integer call() {
+    public void run() {
         JsonReader list = agentHttp().lookup(filter.addTo("/v1/services"), "services", this::report);
         if (json()) {
             out().println(list.source().encode());
-            return 0;
+            return;
         }
         List<JsonReader> services = list.children("services");
         Table table = new Table("SERVICE", "ENDPOINTS", "INSTANCES", "SUSPECTS", "SPLIT");
@@ -43,7 +43,6 @@ final class ServicesCommand extends RemoteCommand {
         services.forEach(this::warnIfCritical);
         services.forEach(
                 service -> SplitCommand.warnIfIgnored(RegisteredNames.ofSummary(service), service, this::report));
-        return 0;
     }
 
     private void warnIfCritical(JsonReader service) {
@@ -70,7 +69,7 @@ final class ServicesCommand extends RemoteCommand {
                 "An instance that still runs is listed again as soon as its agent renews the registration."
             },
             footer = {"", "Example: rollcall services confirm orders"})
-    static final class Confirm extends RemoteCommand {
+    static final class Confirm extends RemoteCommand implements Runnable {
         private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
         @Parameters(index = "0", paramLabel = "SERVICE", description = "name of the service")
@@ -80,7 +79,7 @@ final class ServicesCommand extends RemoteCommand {
         private @Nullable ServicesCommand parent;
 
         @Override
-        public Integer call() {
+        public void run() {
             if (parent != null && parent.filter.isGiven()) {
                 throw usage("confirm takes no --filter: it removes all suspects of the service");
             }
@@ -91,7 +90,6 @@ final class ServicesCommand extends RemoteCommand {
             printResult(
                     result.source(),
                     PlainText.escape(service + ": " + result.number("removed") + " suspect instances removed"));
-            return 0;
         }
     }
 }

@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
             "Example: rollcall set orders orders-2 --weight 10 --reason canary --for 2h",
             "         rollcall set orders/orders-2 --reset"
         })
-final class SetCommand extends RemoteCommand {
+final class SetCommand extends RemoteCommand implements Runnable {
     @Parameters(index = "0", paramLabel = "SERVICE", description = "name of the service, or SERVICE/ID")
     private String service = "";
 
@@ -47,7 +47,7 @@ final class SetCommand extends RemoteCommand {
     private OverrideOptions override = new OverrideOptions();
 
     @Override
-    public Integer call() {
+    public void run() {
         InstanceName instance = InstanceName.parse(this, service, id);
         refuseIf(!instance.hasId(), "name an instance: rollcall instances " + instance + " lists the IDs");
         JsonObject request = request();
@@ -58,7 +58,6 @@ final class SetCommand extends RemoteCommand {
                 : http.send("POST", path, request.encode(), "id", AgentHttp.OWNER_TIMEOUT);
         printResult(changed.source(), InstanceTable.of(List.of(changed), false));
         changed.texts("warnings").forEach(this::report);
-        return 0;
     }
 
     private JsonObject request() {

@@ -13,6 +13,7 @@ import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -20,7 +21,7 @@ import picocli.CommandLine.Parameters;
         name = "save",
         description = "Saves the current state of a member: all keys, leases and revisions.",
         footer = {"", "The file is an SQLite database. Example: rollcall snapshot save backup.db"})
-final class SnapshotSaveCommand extends RemoteCommand {
+final class SnapshotSaveCommand extends RemoteCommand implements Callable<Integer> {
     @Parameters(paramLabel = "FILE", description = "file to write; an existing file is replaced")
     private Path file = Path.of("");
 

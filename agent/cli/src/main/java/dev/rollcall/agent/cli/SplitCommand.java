@@ -2,7 +2,6 @@ package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.cli.http.RegisteredNames;
 import dev.rollcall.net.text.PlainText;
-import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.Split;
 import io.vertx.core.json.JsonArray;
@@ -26,7 +25,7 @@ import picocli.CommandLine.Parameters;
             "The other instances get the rest. New shares replace the whole split; without any, it is shown."
         },
         footer = {"", "Example: rollcall split web canary=10", "         rollcall split web --reset"})
-final class SplitCommand extends RemoteCommand {
+final class SplitCommand extends RemoteCommand implements Runnable {
     private static final Pattern SHARE = Pattern.compile("(.+)=(\\d{1,9})%?");
 
     @Parameters(
@@ -46,7 +45,7 @@ final class SplitCommand extends RemoteCommand {
     private boolean force;
 
     @Override
-    public Integer call() {
+    public void run() {
         refuseIf(reset && !shares.isEmpty(), "--reset takes no shares");
         if (service == null ? reset : SHARE.matcher(service).matches()) {
             throw usage("name the service first, as in rollcall split web canary=10");
@@ -57,7 +56,6 @@ final class SplitCommand extends RemoteCommand {
         } else {
             print(service, send(InstanceName.ofService(this, service)));
         }
-        return 0;
     }
 
     private Split split() {
@@ -71,11 +69,7 @@ final class SplitCommand extends RemoteCommand {
                 throw usage("the tag '" + share.group(1) + "' is named twice: give it one share");
             }
         }
-        try {
-            return new Split(percents);
-        } catch (InvalidServiceException e) {
-            throw usage(String.valueOf(e.getMessage()));
-        }
+        return parse("", () -> new Split(percents));
     }
 
     private JsonReader send(InstanceName name) {

@@ -10,6 +10,7 @@ import io.vertx.core.json.JsonObject;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
 @Command(
@@ -17,7 +18,7 @@ import picocli.CommandLine.Command;
         description =
                 "Shows the status of each endpoint. Exit code 1 if an endpoint is unreachable or reports an error.",
         footer = {"", "Example: rollcall status --endpoints n1:2379,n2:2379,n3:2379"})
-final class StatusCommand extends RemoteCommand {
+final class StatusCommand extends RemoteCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         Table table = new Table(

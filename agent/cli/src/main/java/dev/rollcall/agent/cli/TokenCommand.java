@@ -46,7 +46,7 @@ final class TokenCommand {
             name = "create",
             description = "Creates a token with the permissions of a user, and prints it. It cannot be shown again.",
             footer = {"", "Example: rollcall token create payments --ttl 2160h --description 'deploy job'"})
-    static final class Create extends RootCommand {
+    static final class Create extends RootCommand implements Runnable {
         @Parameters(paramLabel = "USER", description = "an existing user")
         private String user = "";
 
@@ -60,7 +60,7 @@ final class TokenCommand {
         private String description = "";
 
         @Override
-        public Integer call() {
+        public void run() {
             TokenCreateRequest request = TokenCreateRequest.newBuilder()
                     .setUser(user)
                     .setDescription(description)
@@ -68,7 +68,6 @@ final class TokenCommand {
                     .build();
             TokenCreateResponse created = send(EtcdMethod.TOKEN_CREATE, request, TokenCreateResponse.parser());
             printResult(encode(created.getToken()).put("token", created.getSecret()), created.getSecret());
-            return 0;
         }
 
         private long seconds(String text) {
@@ -87,16 +86,14 @@ final class TokenCommand {
             name = "list",
             description = "Lists the tokens, without their secrets.",
             footer = {"", "Example: rollcall token list payments"})
-    static final class ListAll extends RootCommand {
+    static final class ListAll extends RootCommand implements Runnable {
         @Parameters(paramLabel = "USER", arity = "0..1", description = "only those of this user")
         private String user = "";
 
         @Override
-        public Integer call() {
-            List<AccessToken> tokens = send(
-                            EtcdMethod.TOKEN_LIST,
-                            TokenListRequest.newBuilder().setUser(user).build(),
-                            TokenListResponse.parser())
+        public void run() {
+            var request = TokenListRequest.newBuilder().setUser(user).build();
+            List<AccessToken> tokens = send(EtcdMethod.TOKEN_LIST, request, TokenListResponse.parser())
                     .getTokensList();
             Table table = new Table("ID", "USER", "CREATED", "EXPIRES", "DESCRIPTION");
             for (AccessToken token : tokens) {
@@ -108,7 +105,6 @@ final class TokenCommand {
             }
             List<JsonObject> encoded = tokens.stream().map(TokenCommand::encode).toList();
             printResult(JsonObject.of("tokens", encoded), table.text());
-            return 0;
         }
     }
 
@@ -116,19 +112,16 @@ final class TokenCommand {
             name = "revoke",
             description = "Ends a token on all agents within seconds.",
             footer = {"", "Example: rollcall token revoke 3f9a1c07be52"})
-    static final class Revoke extends RootCommand {
+    static final class Revoke extends RootCommand implements Runnable {
         @Parameters(paramLabel = "ID", description = "as 'token list' shows it, or the token itself")
         private String given = "";
 
         @Override
-        public Integer call() {
+        public void run() {
             String id = Objects.requireNonNullElse(TokenFormats.idOf(given.strip()), given.strip());
-            send(
-                    EtcdMethod.TOKEN_REVOKE,
-                    TokenRevokeRequest.newBuilder().setId(id).build(),
-                    TokenRevokeResponse.parser());
+            var request = TokenRevokeRequest.newBuilder().setId(id).build();
+            send(EtcdMethod.TOKEN_REVOKE, request, TokenRevokeResponse.parser());
             printResult(JsonObject.of("revoked", id), "token " + id + " is revoked");
-            return 0;
         }
     }
 }

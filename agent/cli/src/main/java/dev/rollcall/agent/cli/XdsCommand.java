@@ -79,10 +79,6 @@ final class XdsCommand {
                 throw usage(String.valueOf(e.getMessage()));
             }
         }
-
-        final void warn(String text) {
-            err().println("rollcall: " + text);
-        }
     }
 
     @Command(
@@ -98,7 +94,7 @@ final class XdsCommand {
             JsonObject config = new JsonObject();
             files.forEach((option, path) -> config.put(FIELDS.get(option), path));
             if (!files.isEmpty()) {
-                warn("gRPC-Java ignores these certificates: it uses the trust store of its JVM, and sends none");
+                report("gRPC-Java ignores these certificates: it uses the trust store of its JVM, and sends none");
             }
             JsonArray servers = new JsonArray();
             for (Endpoint agent : agents) {
@@ -187,11 +183,9 @@ final class XdsCommand {
 
         @Override
         JsonObject bootstrap(List<Endpoint> agents, Map<String, String> files) {
-            if (listen.equals(admin)) {
-                throw new IllegalArgumentException("--admin and --listen are both " + listen + ": use another port");
-            }
+            refuseIf(listen.equals(admin), "--admin and --listen are both " + listen + ": use another port");
             if (agents.size() > 1) {
-                warn("Envoy uses one agent: " + agents.get(0));
+                report("Envoy uses one agent: " + agents.get(0));
             }
             JsonObject ads = JsonObject.of("api_type", "GRPC", "set_node_on_first_message_only", true)
                     .put("grpc_services", JsonArray.of(agent(agents.get(0), files)));
@@ -236,7 +230,7 @@ final class XdsCommand {
                         "initial_metadata",
                         JsonArray.of(JsonObject.of(
                                 "key", "authorization", "value", "Bearer " + CredentialOptions.requireToken(token))));
-                warn("the file contains a token: let only Envoy read it");
+                report("the file contains a token: let only Envoy read it");
             }
             return service;
         }
@@ -255,9 +249,7 @@ final class XdsCommand {
                     throw new IllegalArgumentException("--service " + service
                             + " has an unknown protocol: use =http2, =grpc, or none for HTTP/1.1");
                 }
-                if (names.contains(name)) {
-                    throw new IllegalArgumentException("--service names " + name + " twice");
-                }
+                refuseIf(names.contains(name), "--service names " + name + " twice");
                 names.add(Labels.requireName("--service", name));
                 JsonObject cluster = JsonObject.of(
                         "name", name, "type", "EDS", "eds_cluster_config", JsonObject.of("eds_config", fromAgent()));

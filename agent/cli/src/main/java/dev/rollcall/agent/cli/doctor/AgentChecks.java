@@ -45,7 +45,9 @@ final class AgentChecks {
                     Diagnosis.names(down.stream()) + (down.size() == 1 ? " does" : " do") + " not respond",
                     "follow the advice of the check 'ports'"));
         }
-        findings.addAll(withoutMembers(report));
+        if (report.members().isEmpty()) {
+            report.agents().forEach((name, agent) -> findings.add(withoutMembers(name, agent)));
+        }
         boolean leader = report.leader().isPresent();
         report.agents().forEach((name, agent) -> {
             AgentReport.Unready unready = agent.unready();
@@ -61,21 +63,13 @@ final class AgentChecks {
     }
 
     /** Without a list of members, most checks are skipped. */
-    private static List<Finding> withoutMembers(ClusterReport report) {
-        List<Finding> findings = new ArrayList<>();
-        if (report.members().isEmpty()) {
-            report.agents().forEach((name, agent) -> {
-                if (agent.isRollcall()) {
-                    findings.add(
-                            new Finding(
-                                    name + " is not connected to a member of its cluster",
-                                    "start the voters, or correct its --join, --agent-user and --agent-password-file; its log says what it tried"));
-                } else {
-                    findings.add(noAgent(name, agent));
-                }
-            });
+    private static Finding withoutMembers(String name, AgentReport agent) {
+        if (!agent.isRollcall()) {
+            return noAgent(name, agent);
         }
-        return findings;
+        return new Finding(
+                name + " is not connected to a member of its cluster",
+                "start the voters, or correct its --join, --agent-user and --agent-password-file; its log says what it tried");
     }
 
     /** Describes an endpoint that does not respond, or at which another program does. */

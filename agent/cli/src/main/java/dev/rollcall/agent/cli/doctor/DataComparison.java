@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Compares the data of members, as far as their builds allow it. Release 8a8d120 does not report its number of keys, and has
@@ -101,9 +100,8 @@ final class DataComparison {
     }
 
     private static String names(List<Replica> replicas, Predicate<Replica> which) {
-        Stream<String> names =
-                replicas.stream().filter(which).map(replica -> replica.member().label());
-        return Diagnosis.names(names);
+        return Diagnosis.names(
+                replicas.stream().filter(which).map(replica -> replica.member().label()));
     }
 
     private static List<Replica> replicas(ClusterReport report) {

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.cli.doctor;
 
 import dev.rollcall.agent.client.Endpoint;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
@@ -53,16 +54,16 @@ public record Diagnosis(List<CheckOutcome> checks, Set<Endpoint> agents) {
 
     static List<CheckOutcome> checks(ClusterReport report) {
         CheckOutcome agents = AgentChecks.agents(report);
-        return (report.members().isEmpty() && report.agents().values().stream().noneMatch(AgentReport::isRollcall))
-                        || report.agents().isEmpty()
-                ? List.of(agents)
-                : Stream.of(
-                                Stream.of(agents),
-                                CHECKS.stream().map(check -> check.apply(report)),
-                                XdsChecks.xds(report).stream(),
-                                ServiceChecks.requests(report).stream())
-                        .flatMap(Function.identity())
-                        .toList();
+        if (report.agents().isEmpty()
+                || (report.members().isEmpty()
+                        && report.agents().values().stream().noneMatch(AgentReport::isRollcall))) {
+            return List.of(agents);
+        }
+        List<CheckOutcome> all = new ArrayList<>(List.of(agents));
+        CHECKS.forEach(check -> all.add(check.apply(report)));
+        XdsChecks.xds(report).ifPresent(all::add);
+        ServiceChecks.requests(report).ifPresent(all::add);
+        return all;
     }
 
     /** Joins names, as in {@code n1, n2 and n3}. */

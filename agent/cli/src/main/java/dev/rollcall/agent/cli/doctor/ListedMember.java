@@ -11,7 +11,8 @@ import java.util.stream.Stream;
  * @param id in hexadecimal
  * @param name empty for a member that was never started
  * @param responds whether it responded to the agent that returned the list
- * @param status all 0 and empty if it does not respond
+ * @param applied index of the last applied entry; 0, like its sizes, if it does not respond
+ * @param errors such as alarms
  */
 record ListedMember(
         String id,
@@ -19,17 +20,11 @@ record ListedMember(
         boolean learner,
         boolean leader,
         boolean responds,
-        Status status,
+        long applied,
+        StoreSize store,
+        List<String> errors,
         List<String> peerUrls,
         List<String> clientUrls) {
-
-    /**
-     * What a member reports about itself.
-     *
-     * @param applied index of the last applied entry
-     * @param errors such as alarms
-     */
-    record Status(long applied, StoreSize store, List<String> errors) {}
 
     /** Size of a store, the part in use and the maximum size. */
     record StoreSize(long bytes, long inUseBytes, long quotaBytes) {}
@@ -49,13 +44,10 @@ record ListedMember(
                 "learner".equals(member.text("role")),
                 member.flag("leader"),
                 member.has("term"),
-                new Status(
-                        member.longNumber("applied"),
-                        new StoreSize(
-                                member.longNumber("dbSize"),
-                                member.longNumber("dbSizeInUse"),
-                                member.longNumber("dbQuota")),
-                        member.texts("errors")),
+                member.longNumber("applied"),
+                new StoreSize(
+                        member.longNumber("dbSize"), member.longNumber("dbSizeInUse"), member.longNumber("dbQuota")),
+                member.texts("errors"),
                 urls(member, "peerUrls"),
                 urls(member, "clientUrls"));
     }
@@ -67,7 +59,7 @@ record ListedMember(
 
     /** Whether a list has the sizes and alarms of its members. Those of release 8a8d120 do not. */
     static boolean haveDetails(List<ListedMember> list) {
-        return list.stream().anyMatch(member -> member.status().store().bytes() > 0);
+        return list.stream().anyMatch(member -> member.store().bytes() > 0);
     }
 
     boolean voter() {

@@ -95,12 +95,9 @@ final class MemberChecks {
             return CheckOutcome.skipped("data", "no member responds");
         }
         List<Finding> findings = new ArrayList<>();
-        long newest = responding.stream()
-                .mapToLong(member -> member.status().applied())
-                .max()
-                .orElse(0);
+        long newest = responding.stream().mapToLong(ListedMember::applied).max().orElse(0);
         for (ListedMember member : responding) {
-            long behind = newest - member.status().applied();
+            long behind = newest - member.applied();
             if (behind > MAX_LAG) {
                 findings.add(new Finding(
                         member.label() + " is " + behind + " entries behind",
@@ -114,7 +111,7 @@ final class MemberChecks {
     static CheckOutcome alarms(ClusterReport report) {
         Set<Finding> findings = new LinkedHashSet<>();
         for (ListedMember member : report.members()) {
-            for (String error : member.status().errors()) {
+            for (String error : member.errors()) {
                 Matcher alarm = ALARM.matcher(error);
                 if (alarm.find()) {
                     String id = Long.toHexString(Long.parseUnsignedLong(alarm.group(1)));
@@ -147,13 +144,13 @@ final class MemberChecks {
     static CheckOutcome space(ClusterReport report) {
         List<Finding> findings = new ArrayList<>();
         ListedMember largest = report.members().stream()
-                .max(Comparator.comparingLong(member -> member.status().store().bytes()))
+                .max(Comparator.comparingLong(member -> member.store().bytes()))
                 .orElse(null);
-        if (largest == null || largest.status().store().bytes() == 0) {
+        if (largest == null || largest.store().bytes() == 0) {
             return CheckOutcome.skipped(
                     "space", lacksDetails(report) ? "release 8a8d120 does not list it" : "no member responds");
         }
-        ListedMember.StoreSize store = largest.status().store();
+        ListedMember.StoreSize store = largest.store();
         if (store.quotaBytes() > 0 && store.bytes() > FULL * store.quotaBytes()) {
             findings.add(new Finding(
                     "the store of " + largest.label() + " has "

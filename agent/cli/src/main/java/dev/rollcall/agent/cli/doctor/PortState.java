@@ -7,7 +7,6 @@ import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.util.Locale;
-import java.util.concurrent.atomic.AtomicReference;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
@@ -70,16 +69,16 @@ record PortState(
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("every Java platform has TLS", e);
         }
-        return received.certificate.get();
+        return received.certificate;
     }
 
     /** Records the certificate of a server. No data is sent on the connection, so it does not matter who the server is. */
     private static final class Received implements X509TrustManager {
-        private final AtomicReference<@Nullable X509Certificate> certificate = new AtomicReference<>();
+        private @Nullable X509Certificate certificate;
 
         @Override
         public void checkServerTrusted(X509Certificate[] chain, String type) {
-            certificate.set(chain[0]);
+            certificate = chain[0];
         }
 
         @Override

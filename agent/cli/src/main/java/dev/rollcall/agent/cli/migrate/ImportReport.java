@@ -19,15 +19,11 @@ public final class ImportReport {
 
     /** What is copied. */
     enum Kind {
-        KEY("keys"),
-        NODE("nodes"),
-        SERVICE("services");
+        KEY,
+        NODE,
+        SERVICE;
 
-        final String plural;
-
-        Kind(String plural) {
-            this.plural = plural;
-        }
+        final String plural = lower(this) + "s";
     }
 
     /** What has happened to an item. */
