@@ -40,10 +40,9 @@ final class AgentsCommand extends ServersCommand {
     }
 
     @Override
-    int run(Path rollcall, Path directory) throws IOException, InterruptedException {
+    void run(Path rollcall, Path directory) throws IOException, InterruptedException {
         try (AgentsBenchmark benchmark = new AgentsBenchmark(directory, rollcall, nodes, err()::println)) {
             out().print(benchmark.run(agents, changes, seconds));
-            return 0;
         }
     }
 }

@@ -86,9 +86,7 @@ public final class BenchCommand implements ExternalCommand {
 
         @Override
         void validate() {
-            if (operations < 1 || operations > MAX_TXN_PUTS) {
-                throw usage("--ops: 1 to " + MAX_TXN_PUTS + " expected, not " + operations);
-            }
+            requireRange("--ops", operations, MAX_TXN_PUTS);
         }
 
         @Override
@@ -102,7 +100,7 @@ public final class BenchCommand implements ExternalCommand {
             description = "Puts one key --total times; --clients watch it, each on its own stream. Counts events, whose"
                     + " latency begins with the put.",
             footer = {"", "Example: rollcall bench watch --clients 1000 --conns 100 --total 500"})
-    static final class Watch extends LoadCommand {
+    static class Watch extends LoadCommand {
         Watch() {
             total = 100;
         }
@@ -117,15 +115,10 @@ public final class BenchCommand implements ExternalCommand {
             name = "watch-latency",
             description = "Runs the watch load at a fixed rate of puts, below the capacity of the server.",
             footer = {"", "Example: rollcall bench watch-latency --clients 100 --rate 50 --total 500"})
-    static final class WatchLatency extends LoadCommand {
+    static final class WatchLatency extends Watch {
         WatchLatency() {
             total = 500;
             rate = 100;
-        }
-
-        @Override
-        LoadResult run(ConnectionPool pool, LoadOptions options) throws InterruptedException {
-            return measure(new WatchLoad(), EVENTS, pool, options);
         }
     }
 

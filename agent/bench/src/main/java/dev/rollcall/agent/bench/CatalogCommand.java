@@ -32,10 +32,9 @@ final class CatalogCommand extends ServersCommand {
     }
 
     @Override
-    int run(Path rollcall, Path directory) throws IOException, InterruptedException {
+    void run(Path rollcall, Path directory) throws IOException, InterruptedException {
         try (CatalogBenchmark benchmark = new CatalogBenchmark(directory, rollcall)) {
             out().print(benchmark.run(instances, err()::println));
-            return 0;
         }
     }
 }

@@ -48,7 +48,7 @@ final class CompareCommand extends ServersCommand {
     }
 
     @Override
-    int run(Path rollcall, Path directory) throws IOException, InterruptedException {
+    void run(Path rollcall, Path directory) throws IOException, InterruptedException {
         Report report = Comparison.run(options, rollcall, directory, err());
         if (format == Format.json) {
             out().println(report.json());
@@ -59,7 +59,7 @@ final class CompareCommand extends ServersCommand {
         out().flush();
         if (report.interrupted()) {
             err().println("rollcall: interrupted: not all rows were measured");
-            return INTERRUPTED;
+            throw new InterruptedException();
         }
         String failed = report.rows().stream()
                 .filter(row -> !row.isSound())
@@ -69,6 +69,5 @@ final class CompareCommand extends ServersCommand {
             keepLogs = true;
             throw new CommandException("failed, or with errors: " + failed + " (logs are in " + directory + ")");
         }
-        return 0;
     }
 }

@@ -93,16 +93,15 @@ final class DiscoveryCommand extends ServersCommand {
     }
 
     @Override
-    int run(Path rollcall, Path directory) throws IOException, InterruptedException {
+    void run(Path rollcall, Path directory) throws IOException, InterruptedException {
         if (consul != null) {
             ConsulBenchmark.Options options =
                     new ConsulBenchmark.Options(rounds, registrations, rest, changes, seconds);
             out().print(new ConsulBenchmark(directory, rollcall, consul, options).run(err()::println));
-            return 0;
+            return;
         }
         try (SubscriberBenchmark benchmark = new SubscriberBenchmark(directory, rollcall, err()::println)) {
             out().print(benchmark.run(instances, subscribers, changes));
-            return 0;
         }
     }
 }

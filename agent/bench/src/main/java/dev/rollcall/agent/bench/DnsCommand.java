@@ -27,8 +27,7 @@ final class DnsCommand extends ServersCommand {
     }
 
     @Override
-    int run(Path rollcall, Path directory) throws IOException, InterruptedException {
+    void run(Path rollcall, Path directory) throws IOException, InterruptedException {
         out().print(new DnsBenchmark(directory, rollcall, unbound, rounds, seconds).run(err()::println));
-        return 0;
     }
 }

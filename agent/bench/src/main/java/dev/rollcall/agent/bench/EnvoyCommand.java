@@ -32,10 +32,9 @@ final class EnvoyCommand extends ServersCommand {
     }
 
     @Override
-    int run(Path rollcall, Path directory) throws IOException, InterruptedException {
+    void run(Path rollcall, Path directory) throws IOException, InterruptedException {
         try (EnvoyBenchmark benchmark = new EnvoyBenchmark(directory, rollcall, envoy)) {
             out().print(benchmark.run(changes, services, err()::println));
-            return 0;
         }
     }
 }

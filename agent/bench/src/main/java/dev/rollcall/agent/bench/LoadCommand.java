@@ -15,12 +15,13 @@ import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Locale;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** A command that loads running servers. */
-abstract class LoadCommand extends RemoteCommand {
+abstract class LoadCommand extends RemoteCommand implements Callable<Integer> {
     private static final int PUT_CLIENTS = 256;
     private static final int DEFAULT_MAX_CONNECTIONS = 100;
 

@@ -29,8 +29,7 @@ final class PermissionsCommand extends ServersCommand {
     }
 
     @Override
-    int run(Path rollcall, Path directory) throws IOException, InterruptedException {
+    void run(Path rollcall, Path directory) throws IOException, InterruptedException {
         out().print(new PermissionBenchmark(directory, rollcall).run(rounds, seconds));
-        return 0;
     }
 }

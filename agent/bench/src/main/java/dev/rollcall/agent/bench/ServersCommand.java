@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
 @Command
 abstract class ServersCommand extends BaseCommand implements Callable<Integer> {
     /** Exit code of a process that SIGINT ended. */
-    static final int INTERRUPTED = 130;
+    private static final int INTERRUPTED = 130;
 
     /** The launcher is at most so many directories above the jar of this class. */
     private static final int MAX_LEVELS = 4;
@@ -40,8 +40,8 @@ abstract class ServersCommand extends BaseCommand implements Callable<Integer> {
     /** Checks the options before anything is created. */
     abstract void validate();
 
-    /** Measures, prints the result and returns the exit code. */
-    abstract int run(Path rollcall, Path directory) throws IOException, InterruptedException;
+    /** Measures, and prints the result. */
+    abstract void run(Path rollcall, Path directory) throws IOException, InterruptedException;
 
     @Override
     public final Integer call() {
@@ -50,7 +50,8 @@ abstract class ServersCommand extends BaseCommand implements Callable<Integer> {
         Path directory = Directories.create(parent, "rollcall-bench-");
         Interruption interruption = new Interruption(Thread.currentThread()::interrupt);
         try {
-            return run(rollcall, directory);
+            run(rollcall, directory);
+            return 0;
         } catch (IOException e) {
             throw new CommandException("the benchmark has failed: " + e.getMessage());
         } catch (InterruptedException e) {
@@ -74,9 +75,5 @@ abstract class ServersCommand extends BaseCommand implements Callable<Integer> {
             }
         }
         throw new CommandException("the launcher is not found: name it with --rollcall");
-    }
-
-    final void requireRange(String option, int value, int max) {
-        refuseIf(value < 1 || value > max, option + ": 1 to " + max + " expected, not " + value);
     }
 }

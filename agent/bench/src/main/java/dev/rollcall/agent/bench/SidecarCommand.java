@@ -29,10 +29,9 @@ final class SidecarCommand extends ServersCommand {
     }
 
     @Override
-    int run(Path rollcall, Path directory) throws IOException, InterruptedException {
+    void run(Path rollcall, Path directory) throws IOException, InterruptedException {
         try (SidecarBenchmark benchmark = new SidecarBenchmark(directory, rollcall)) {
             out().print(benchmark.run(instances, seconds, err()::println));
-            return 0;
         }
     }
 }

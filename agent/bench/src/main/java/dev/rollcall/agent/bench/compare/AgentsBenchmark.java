@@ -1,10 +1,7 @@
 package dev.rollcall.agent.bench.compare;
 
-import dev.rollcall.agent.channel.GrpcClient;
-import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
-import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,15 +34,15 @@ public final class AgentsBenchmark implements AutoCloseable {
     private static final double US_PER_MS = 1e3;
     private static final double US_PER_S = 1e6;
 
-    private final GrpcClient client = new GrpcClient(1);
     private final StringBuilder table = new StringBuilder();
     private final Cluster voters;
     private final Path directory;
     private final Consumer<String> log;
+    private long lost;
 
     /** @param log receives each step */
     public AgentsBenchmark(Path directory, Path launcher, int nodes, Consumer<String> log) {
-        this.voters = new Cluster(Product.rollcall(launcher), nodes, directory, client, false);
+        this.voters = new Cluster(Product.rollcall(launcher), nodes, directory, null);
         this.directory = directory;
         this.log = log;
     }
@@ -60,10 +57,8 @@ public final class AgentsBenchmark implements AutoCloseable {
         double emptyMb = voters.residentMb();
         // Real agents sync their services to disks of their own.
         Path data = Directories.create(Files.isWritable(MEMORY) ? MEMORY : directory, "rollcall-agents-");
-        Process process = startAgents(agents, data);
+        Process fleet = startAgents(agents, data);
         try {
-            Fleet fleet = new Fleet(
-                    process.inputReader(StandardCharsets.US_ASCII), process.outputWriter(StandardCharsets.US_ASCII));
             row("Agents: %,d, instances: %,d, voters: %d", "", agents, agents * INSTANCES_PER_AGENT, voters.size());
             table.append("|---|---|\n");
             phase(fleet, "START", "start, until each agent has its lists");
@@ -73,12 +68,12 @@ public final class AgentsBenchmark implements AutoCloseable {
             phase(fleet, "REDEPLOY", "replacement of each instance, until each agent knows it");
             double loadedMb = voters.residentMb();
             restart(fleet);
-            row("lists that lacked a healthy instance at any time", "%d", fleet.lost);
+            row("lists that lacked a healthy instance at any time", "%d", lost);
             row("memory of a voter before the restart, MB", "%.0f; %.0f without agents", loadedMb, emptyMb);
-            row("CPU of the agents' process, s", "%.0f", ProcFiles.cpuUs(process.pid()) / US_PER_S);
+            row("CPU of the agents' process, s", "%.0f", ProcFiles.cpuUs(fleet.pid()) / US_PER_S);
             return table.toString();
         } finally {
-            process.destroyForcibly().onExit().join();
+            fleet.destroyForcibly().onExit().join();
             Directories.delete(data);
         }
     }
@@ -88,10 +83,10 @@ public final class AgentsBenchmark implements AutoCloseable {
         table.append(row).append('\n');
     }
 
-    private void phase(Fleet fleet, String command, String what) throws IOException {
+    private void phase(Process fleet, String command, String what) throws IOException {
         log.accept(what);
         double beforeUs = voters.cpuUs();
-        row(what + ", s", "%.1f", fleet.run(command) / NANOS_PER_S);
+        row(what + ", s", "%.1f", execute(fleet, command) / NANOS_PER_S);
         row("CPU of all voters for it, s", "%.1f", (voters.cpuUs() - beforeUs) / US_PER_S);
     }
 
@@ -104,11 +99,11 @@ public final class AgentsBenchmark implements AutoCloseable {
         row("CPU of all voters at rest, ms per s", "%.0f", (voters.cpuUs() - beforeUs) / seconds / US_PER_MS);
     }
 
-    private void changes(Fleet fleet, String command, String users, int count)
+    private void changes(Process fleet, String command, String users, int count)
             throws IOException, InterruptedException {
         double[] ms = new double[count];
         for (int i = -Math.min(WARM_UP, count); i < count; i++) {
-            ms[Math.max(0, i)] = fleet.run(command) / NANOS_PER_MS;
+            ms[Math.max(0, i)] = execute(fleet, command) / NANOS_PER_MS;
             TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
         }
         Percentiles times = Percentiles.of(ms);
@@ -120,7 +115,7 @@ public final class AgentsBenchmark implements AutoCloseable {
                 times.p99());
     }
 
-    private void restart(Fleet fleet) throws IOException, InterruptedException {
+    private void restart(Process fleet) throws IOException, InterruptedException {
         log.accept("restart of all voters");
         long killedNanos = System.nanoTime();
         for (int i = 0; i < voters.size(); i++) {
@@ -131,38 +126,26 @@ public final class AgentsBenchmark implements AutoCloseable {
         }
         TimeUnit.SECONDS.sleep(DOWN_SECONDS);
         voters.restartEnded();
-        if (fleet.run("RECOVER") >= TimeUnit.SECONDS.toNanos(RECOVERY_SECONDS)) {
+        if (execute(fleet, "RECOVER") >= TimeUnit.SECONDS.toNanos(RECOVERY_SECONDS)) {
             row("all voters killed and restarted, until all agents are current, s", "more than %d", RECOVERY_SECONDS);
             return;
         }
         row(
                 "all voters killed and restarted %d s later, until all agents are current, s",
                 "%.1f", DOWN_SECONDS, (System.nanoTime() - killedNanos) / NANOS_PER_S);
-        fleet.run("COMMON");
+        execute(fleet, "COMMON");
     }
 
-    /** The process of the agents. */
-    private static final class Fleet {
-        private final BufferedReader reports;
-        private final Writer commands;
-        private long lost;
-
-        Fleet(BufferedReader reports, Writer commands) {
-            this.reports = reports;
-            this.commands = commands;
+    /** Sends a command to the process of the agents, and returns its duration in nanoseconds. */
+    private long execute(Process fleet, String command) throws IOException {
+        fleet.outputWriter(StandardCharsets.US_ASCII).append(command + "\n").flush();
+        String line = fleet.inputReader(StandardCharsets.US_ASCII).readLine();
+        if (line == null || !line.matches("\\d+ \\d+")) {
+            throw new IOException(line == null ? "their process has ended" : "unexpected output: " + line);
         }
-
-        /** Returns the duration of a command in nanoseconds. */
-        long run(String command) throws IOException {
-            commands.append(command).append('\n').flush();
-            String line = reports.readLine();
-            if (line == null || !line.matches("\\d+ \\d+")) {
-                throw new IOException(line == null ? "their process has ended" : "unexpected output: " + line);
-            }
-            int space = line.indexOf(' ');
-            lost += Long.parseLong(line.substring(space + 1));
-            return Long.parseLong(line.substring(0, space));
-        }
+        int space = line.indexOf(' ');
+        lost += Long.parseLong(line.substring(space + 1));
+        return Long.parseLong(line.substring(0, space));
     }
 
     private Process startAgents(int agents, Path data) throws IOException {
@@ -193,7 +176,6 @@ public final class AgentsBenchmark implements AutoCloseable {
     @Override
     public void close() {
         voters.close();
-        client.close();
     }
 
     /** The build puts it beside the jar of this class. */

@@ -7,12 +7,13 @@ import dev.rollcall.agent.bench.load.LoadResult;
 import dev.rollcall.agent.bench.load.ProgressBar;
 import dev.rollcall.agent.bench.load.ProgressListener;
 import dev.rollcall.agent.bench.load.UnaryLoad;
-import dev.rollcall.agent.channel.GrpcClient;
 import dev.rollcall.agent.cli.CommandException;
+import dev.rollcall.agent.tls.TlsCredentials;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the benchmarks of a comparison share.
@@ -21,7 +22,12 @@ import java.util.Locale;
  * @param log for the result of each round
  */
 record BenchmarkContext(
-        CompareOptions options, Product rollcall, Product etcd, Path directory, GrpcClient client, PrintWriter log) {
+        CompareOptions options,
+        Product rollcall,
+        Product etcd,
+        Path directory,
+        @Nullable TlsCredentials tls,
+        PrintWriter log) {
     /** A step of a benchmark on one cluster. */
     interface Step {
         void run(Cluster cluster) throws InterruptedException;
@@ -40,7 +46,7 @@ record BenchmarkContext(
 
     /** Runs a load on new connections. */
     Round run(Cluster cluster, Load load, LoadOptions size, int connections) throws InterruptedException {
-        try (ConnectionPool pool = ConnectionPool.connect(client, cluster.endpoints(), connections);
+        try (ConnectionPool pool = cluster.pool(connections);
                 Load.Prepared prepared = load.prepare(pool, size)) {
             double cpuUs = cluster.cpuUs();
             LoadResult result = prepared.run(progress("operations"));
@@ -59,7 +65,7 @@ record BenchmarkContext(
 
     /** Creates a cluster, which is not started yet. */
     Cluster cluster(Product product, int nodes) {
-        return new Cluster(product, nodes, directory, client, options.tls);
+        return new Cluster(product, nodes, directory, tls);
     }
 
     /** Runs a step on a new cluster of each product, one after the other. The first product alternates with the turn. */

@@ -1,7 +1,6 @@
 package dev.rollcall.agent.bench.compare;
 
 import dev.rollcall.agent.channel.GrpcChannel;
-import dev.rollcall.agent.channel.GrpcClient;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.agent.cli.http.HttpCall;
 import dev.rollcall.registry.model.Instance;
@@ -37,11 +36,10 @@ public final class CatalogBenchmark implements AutoCloseable {
     }
 
     private final Datacenter.Agent http;
-    private final GrpcClient client = new GrpcClient(1);
     private final Cluster agent;
 
     public CatalogBenchmark(Path directory, Path launcher) {
-        agent = new Cluster(Product.rollcall(launcher), 1, directory, client, false);
+        agent = new Cluster(Product.rollcall(launcher), 1, directory, null);
         http = new Datacenter.Agent(agent.member(0), agent.endpoints().get(0).port(), 0, 0);
     }
 
@@ -68,7 +66,7 @@ public final class CatalogBenchmark implements AutoCloseable {
             if (start.isEmpty()) {
                 start = measureIndexStart();
             }
-            awaitIndex(size);
+            POLL.until(() -> indexed() == size, () -> "the index does not hold " + size + " instances");
             for (String filter : FILTERS.values()) {
                 measure(path(filter), WARM_UP);
                 measure(path("(" + filter + ")" + NO_INDEX), WARM_UP);
@@ -84,7 +82,6 @@ public final class CatalogBenchmark implements AutoCloseable {
     @Override
     public void close() {
         agent.close();
-        client.close();
     }
 
     /** Puts instances of the services {@code s0}, {@code s1} and so on. */
@@ -165,10 +162,6 @@ public final class CatalogBenchmark implements AutoCloseable {
         POLL.until(
                 () -> get(last).getJsonArray("instances").size() == (size - 1) % INSTANCES_PER_SERVICE + 1,
                 () -> "the agent does not list " + size + " instances");
-    }
-
-    private void awaitIndex(int size) throws IOException, InterruptedException {
-        POLL.until(() -> indexed() == size, () -> "the index does not hold " + size + " instances");
     }
 
     private int indexed() throws IOException {

@@ -10,6 +10,7 @@ import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.channel.GrpcClient;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;
 import dev.rollcall.storage.api.StatusRequest;
@@ -21,6 +22,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** A cluster of one product on the loopback address. Its data is deleted when it is closed; its logs stay. */
 final class Cluster implements AutoCloseable {
@@ -38,11 +40,12 @@ final class Cluster implements AutoCloseable {
      * Creates a cluster, which is not started yet.
      *
      * @param parent a new directory is created there
-     * @param tls whether clients and members use TLS
+     * @param credentials of the client; null unless clients and members use TLS
      */
-    Cluster(Product product, int nodes, Path parent, GrpcClient client, boolean tls) {
+    Cluster(Product product, int nodes, Path parent, @Nullable TlsCredentials credentials) {
+        boolean tls = credentials != null;
         this.product = product;
-        this.client = client;
+        this.client = new GrpcClient(1, credentials);
         this.directory = Directories.create(parent, product.name() + "-");
         List<Integer> clientPorts = Ports.free(nodes);
         List<Integer> peerPorts = Ports.free(nodes);
@@ -145,6 +148,11 @@ final class Cluster implements AutoCloseable {
         }
     }
 
+    /** Opens connections that are spread over all members. */
+    ConnectionPool pool(int connections) {
+        return ConnectionPool.connect(client, endpoints, connections);
+    }
+
     /** Waits for a leader and returns its position. */
     int leader() throws InterruptedException {
         AtomicInteger asked = new AtomicInteger(-1);
@@ -188,6 +196,7 @@ final class Cluster implements AutoCloseable {
     @Override
     public void close() {
         members.forEach(ServerProcess::close);
+        client.close();
         for (int i = 0; i < size(); i++) {
             Directories.delete(directory.resolve(name(i)));
         }

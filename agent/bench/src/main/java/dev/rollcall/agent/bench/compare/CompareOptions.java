@@ -89,7 +89,7 @@ public final class CompareOptions {
             case RegistrationBenchmark.NAME -> size > 1;
             default -> true;
         };
-        boolean load = LoadCase.all().stream().anyMatch(any -> any.name().equals(row));
+        boolean load = LoadCase.ALL.stream().anyMatch(any -> any.name().equals(row));
         return possible && (load || !tls) && (only.isEmpty() || only.stream().anyMatch(name -> matches(row, name)));
     }
 

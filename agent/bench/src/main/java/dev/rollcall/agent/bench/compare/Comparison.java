@@ -1,6 +1,5 @@
 package dev.rollcall.agent.bench.compare;
 
-import dev.rollcall.agent.channel.GrpcClient;
 import dev.rollcall.agent.cli.CommandException;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -33,7 +32,7 @@ public final class Comparison {
     /** Names of all rows, for {@code --only}. */
     static List<String> rowNames() {
         List<String> names = new ArrayList<>();
-        LoadCase.all().forEach(load -> names.add(load.name()));
+        LoadCase.ALL.forEach(load -> names.add(load.name()));
         OF_EACH_SIZE.forEach(kind -> names.add(kind.name()));
         OF_ONE_VOTER.forEach(kind -> names.add(kind.name()));
         return names;
@@ -52,20 +51,15 @@ public final class Comparison {
         Product rollcall = Product.rollcall(launcher).with(flags);
         Product etcd = Product.etcd(options.etcd).with(flags);
         List<String> environment = Machine.describe(directory, rollcall, etcd);
-        try (GrpcClient client = new GrpcClient(1, tls == null ? null : tls.client())) {
-            return run(
-                    benchmarks(new BenchmarkContext(options, rollcall, etcd, directory, client, log)),
-                    options,
-                    environment,
-                    log);
-        }
+        var context = new BenchmarkContext(options, rollcall, etcd, directory, tls == null ? null : tls.client(), log);
+        return run(benchmarks(context), options, environment, log);
     }
 
     private static List<Benchmark> benchmarks(BenchmarkContext context) {
         CompareOptions options = context.options();
         List<Benchmark> benchmarks = new ArrayList<>();
         for (int nodes : options.nodes) {
-            if (LoadCase.all().stream().anyMatch(load -> options.isMeasured(load.name(), nodes))) {
+            if (LoadCase.ALL.stream().anyMatch(load -> options.isMeasured(load.name(), nodes))) {
                 benchmarks.add(new LoadBenchmark(context, nodes));
             }
         }

@@ -3,7 +3,6 @@ package dev.rollcall.agent.bench.compare;
 import dev.rollcall.agent.bench.load.Calls;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.channel.GrpcChannel;
-import dev.rollcall.agent.channel.GrpcClient;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.PutResponse;
 import io.vertx.core.Vertx;
@@ -37,7 +36,6 @@ public final class EnvoyBenchmark implements AutoCloseable {
 
     private static final int TIMEOUT_S = 60;
 
-    private final GrpcClient client = new GrpcClient(1);
     private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
     private final HttpClient http = vertx.createHttpClient();
     private final List<Integer> ports = Ports.free(4);
@@ -56,11 +54,7 @@ public final class EnvoyBenchmark implements AutoCloseable {
                 Product.envoy(program).command(List.of("-l", "warn", "-c", configuration.toString())),
                 directory.resolve("envoy.log"));
         this.agent = new Cluster(
-                Product.rollcall(launcher).with(List.of("--dns-listen=127.0.0.1:" + dnsPort)),
-                1,
-                directory,
-                client,
-                false);
+                Product.rollcall(launcher).with(List.of("--dns-listen=127.0.0.1:" + dnsPort)), 1, directory, null);
     }
 
     /**
@@ -194,6 +188,5 @@ public final class EnvoyBenchmark implements AutoCloseable {
         envoy.close();
         agent.close();
         vertx.close().await();
-        client.close();
     }
 }

@@ -41,8 +41,7 @@ final class LeaseExpiryBenchmark implements Benchmark {
                 .withRate(PUTS_PER_S);
         context.onNewClusters(nodes, nodes, cluster -> {
             cluster.start();
-            try (ConnectionPool connections =
-                    ConnectionPool.connect(context.client(), cluster.endpoints(), CONNECTIONS)) {
+            try (ConnectionPool connections = cluster.pool(CONNECTIONS)) {
                 warmUp(connections, options);
                 measure(cluster.product(), new LeaseExpiryLoad(connections, options).run(context.progress("leases")));
             }

@@ -31,7 +31,7 @@ final class LoadBenchmark implements Benchmark {
     LoadBenchmark(BenchmarkContext context, int nodes) {
         this.context = context;
         this.nodes = nodes;
-        LoadCase.all().stream()
+        LoadCase.ALL.stream()
                 .filter(load -> context.options().isMeasured(load.name(), nodes))
                 .forEach(load -> samples.put(load, new Samples()));
     }
@@ -61,11 +61,7 @@ final class LoadBenchmark implements Benchmark {
     public List<Row> rows(@Nullable String failure) {
         List<Row> rows = new ArrayList<>();
         samples.forEach((load, measured) -> rows.add(measured.loadRow(
-                nodes,
-                load.what(),
-                load.goals(),
-                context.options().rounds,
-                failures.containsKey(load) ? failures.get(load) : failure)));
+                nodes, load.what(), load.goals(), context.options().rounds, failures.getOrDefault(load, failure))));
         return rows;
     }
 
@@ -140,13 +136,8 @@ final class LoadBenchmark implements Benchmark {
 
     private void record(LoadCase load, Samples to, int number, Cluster cluster) throws InterruptedException {
         LoadOptions options = load.options(context.options().scale, context.options().keySpace, number);
-        record(
-                context,
-                load.name(),
-                to,
-                number,
-                cluster,
-                context.run(cluster, load.load(), options, load.connections()));
+        Round round = context.run(cluster, load.load(), options, load.connections());
+        record(context, load.name(), to, number, cluster, round);
     }
 
     /** Adds the figures of a round to a row, and logs them. */

@@ -20,7 +20,7 @@ record LoadCase(String name, String what, Load load, int clients, int connection
     private static final List<Goal> READ_GOALS = goals(1.4, 0.5, 0.8);
     private static final List<Goal> PUT_GOALS = goals(1.3, 0.6, 0.8);
 
-    private static final List<LoadCase> ALL = List.of(
+    static final List<LoadCase> ALL = List.of(
             puts("put-1", "put, 1 client", 1, 10_000, goals(1, 1, 1)),
             puts("put-16", "put, 16 clients", 16, 40_000, PUT_GOALS),
             puts("put-100", "put, 100 clients", 100, 50_000, PUT_GOALS),
@@ -48,10 +48,6 @@ record LoadCase(String name, String what, Load load, int clients, int connection
                     100,
                     1_000,
                     goals(2, 0.5, 0.5)));
-
-    static List<LoadCase> all() {
-        return ALL;
-    }
 
     private static LoadCase puts(String name, String what, int clients, long total, List<Goal> goals) {
         return new LoadCase(name, what, UnaryLoad.puts(), clients, Math.min(100, clients), total, goals);

@@ -57,7 +57,7 @@ final class RegistrationBenchmark implements Benchmark {
             int warmUp = (int) Math.max(1, Math.min(WARM_UP, context.options().warmUp));
             BenchmarkContext.onBoth(0, rollcall, etcd, cluster -> {
                 register(cluster, false, warmUp);
-                if (hasLookup(cluster)) {
+                if (cluster.product().isRollcall()) {
                     register(cluster, true, warmUp);
                 }
             });
@@ -65,7 +65,8 @@ final class RegistrationBenchmark implements Benchmark {
                 BenchmarkContext.onBoth(round, rollcall, etcd, cluster -> {
                     Percentiles watched = register(cluster, false, PER_ROUND);
                     add(cluster.product(), "a watch", watched, watches);
-                    Percentiles lookedUp = hasLookup(cluster) ? register(cluster, true, PER_ROUND) : watched;
+                    Percentiles lookedUp =
+                            cluster.product().isRollcall() ? register(cluster, true, PER_ROUND) : watched;
                     add(cluster.product(), "a lookup", lookedUp, lookups);
                 });
             }
@@ -80,10 +81,6 @@ final class RegistrationBenchmark implements Benchmark {
                 watches.row(nodes, "register at one member to visible in a watch at another", goals, rounds, failure),
                 lookups.row(
                         nodes, "register at one member to visible through another's lookup", goals, rounds, failure));
-    }
-
-    private static boolean hasLookup(Cluster cluster) {
-        return cluster.product().isRollcall();
     }
 
     private void add(Product product, String seenBy, Percentiles ms, Samples samples) {

@@ -23,13 +23,6 @@ public record Row(
         List<String> remarks,
         List<String> errors,
         @Nullable String failure) {
-    public Row {
-        figures = List.copyOf(figures);
-        goals = List.copyOf(goals);
-        remarks = List.copyOf(remarks);
-        errors = List.copyOf(errors);
-    }
-
     /** Whether it was measured to the end and without errors. */
     public boolean isSound() {
         return failure == null && errors.isEmpty();

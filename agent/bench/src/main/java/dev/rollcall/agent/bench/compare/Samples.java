@@ -23,11 +23,6 @@ final class Samples {
         errors.add(error);
     }
 
-    /** Number of rounds that are complete on both products. */
-    private int rounds() {
-        return Math.min(rounds(rollcall), rounds(etcd));
-    }
-
     private static int rounds(Map<Metric, List<Double>> samples) {
         return samples.values().stream().mapToInt(List::size).max().orElse(0);
     }
@@ -62,10 +57,11 @@ final class Samples {
                         Figure.median(etcd.getOrDefault(metric, List.of()))));
             }
         }
-        int complete = rounds();
+        // These rounds are complete on both products.
+        int complete = Math.min(rounds(rollcall), rounds(etcd));
         String failed = failure == null || complete >= rounds
                 ? null
                 : "failed" + (complete == 0 ? "" : " after " + complete + " of " + rounds) + ": " + failure;
-        return new Row(nodes, what, isLoad, figures, goals, remarks, errors, failed);
+        return new Row(nodes, what, isLoad, figures, goals, List.copyOf(remarks), List.copyOf(errors), failed);
     }
 }

@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -105,10 +106,7 @@ final class ServerProcess implements AutoCloseable {
     }
 
     private Process process() {
-        if (process == null) {
-            throw new IllegalStateException("not started");
-        }
-        return process;
+        return Objects.requireNonNull(process, "not started");
     }
 
     /** The end of the log. */

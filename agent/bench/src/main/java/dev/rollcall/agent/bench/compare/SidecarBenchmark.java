@@ -1,7 +1,6 @@
 package dev.rollcall.agent.bench.compare;
 
 import dev.rollcall.agent.bench.compare.Datacenter.Agent;
-import dev.rollcall.agent.channel.GrpcClient;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -16,7 +15,6 @@ public final class SidecarBenchmark implements AutoCloseable {
     private static final int USED_SERVICES = 20;
     private static final String SMALL = "-XX:MaxRAM=96m";
 
-    private final GrpcClient client = new GrpcClient(1);
     private final List<Agent> agents = new ArrayList<>();
     private final Path directory;
     private final Product rollcall;
@@ -25,7 +23,7 @@ public final class SidecarBenchmark implements AutoCloseable {
     public SidecarBenchmark(Path directory, Path launcher) {
         this.directory = directory;
         this.rollcall = Product.rollcall(launcher);
-        this.voter = new Cluster(rollcall, 1, directory, client, false);
+        this.voter = new Cluster(rollcall, 1, directory, null);
     }
 
     /**
@@ -95,6 +93,5 @@ public final class SidecarBenchmark implements AutoCloseable {
     public void close() {
         agents.forEach(agent -> agent.process().close());
         voter.close();
-        client.close();
     }
 }

@@ -1,7 +1,6 @@
 package dev.rollcall.agent.bench.compare;
 
 import dev.rollcall.agent.channel.GrpcChannel;
-import dev.rollcall.agent.channel.GrpcClient;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.registry.model.Instance;
 import java.nio.file.Path;
@@ -24,14 +23,13 @@ public final class SubscriberBenchmark implements AutoCloseable {
     private static final double NANOS_PER_MS = 1e6;
     private static final String WATCHED = "watched";
 
-    private final GrpcClient client = new GrpcClient(1);
     private final Cluster agent;
     private final Consumer<String> log;
     private int change;
 
     /** @param log receives each step */
     public SubscriberBenchmark(Path directory, Path launcher, Consumer<String> log) {
-        this.agent = new Cluster(Product.rollcall(launcher), 1, directory, client, false);
+        this.agent = new Cluster(Product.rollcall(launcher), 1, directory, null);
         this.log = log;
     }
 
@@ -133,6 +131,5 @@ public final class SubscriberBenchmark implements AutoCloseable {
     @Override
     public void close() {
         agent.close();
-        client.close();
     }
 }

@@ -1,6 +1,5 @@
 package dev.rollcall.agent.bench.load;
 
-import dev.rollcall.agent.cli.CommandException;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -24,7 +23,6 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
@@ -64,7 +62,7 @@ public final class DnsLoad implements AutoCloseable {
         for (int i = 0; i < sockets; i++) {
             int share = inFlight / sockets + (i < inFlight % sockets ? 1 : 0);
             Client client = new Client(question, share);
-            Channel channel = new Bootstrap()
+            client.channel = new Bootstrap()
                     .group(loop)
                     .channel(Epoll.isAvailable() ? EpollDatagramChannel.class : NioDatagramChannel.class)
                     .option(ChannelOption.RECVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(2_048))
@@ -72,7 +70,6 @@ public final class DnsLoad implements AutoCloseable {
                     .connect(server)
                     .syncUninterruptibly()
                     .channel();
-            client.channel = channel;
             clients.add(client);
         }
     }
@@ -85,11 +82,7 @@ public final class DnsLoad implements AutoCloseable {
         Histogram all = new Histogram(MAX_NANOS, DIGITS);
         long failed = 0;
         for (Client client : clients) {
-            try {
-                loop.submit(client::stop).get();
-            } catch (ExecutionException e) {
-                throw new CommandException("the DNS load failed: " + e.getCause());
-            }
+            loop.submit(client::stop).sync();
             all.add(client.latency);
             failed += client.failed;
         }

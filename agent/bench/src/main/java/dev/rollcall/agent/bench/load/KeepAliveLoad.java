@@ -11,6 +11,7 @@ import dev.rollcall.storage.api.LeaseRevokeRequest;
 import dev.rollcall.storage.api.LeaseRevokeResponse;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Lease renewals: each client renews a lease of its own over one stream. */
@@ -38,20 +39,17 @@ public final class KeepAliveLoad implements Load {
             @Override
             public void close() {
                 try {
-                    var unused = Calls.all(
-                            leases.size(),
-                            i -> Calls.start(
-                                    connections.channel(i),
-                                    EtcdMethod.LEASE_REVOKE,
-                                    LeaseRevokeRequest.newBuilder()
-                                            .setID(leases.get(i))
-                                            .build(),
-                                    LeaseRevokeResponse.parser()));
+                    var unused = Calls.all(leases.size(), i -> revoke(connections.channel(i), leases.get(i)));
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                 }
             }
         };
+    }
+
+    private static CompletableFuture<LeaseRevokeResponse> revoke(GrpcChannel channel, long lease) {
+        var request = LeaseRevokeRequest.newBuilder().setID(lease).build();
+        return Calls.start(channel, EtcdMethod.LEASE_REVOKE, request, LeaseRevokeResponse.parser());
     }
 
     private static final class Client extends LoadClient {
@@ -66,12 +64,10 @@ public final class KeepAliveLoad implements Load {
 
         @Override
         void send(long number, long startNanos) {
-            GrpcChannel.Stream open = stream;
-            if (open == null) {
-                open = channel.open(EtcdMethod.LEASE_KEEP_ALIVE.path(), this);
-                stream = open;
+            if (stream == null) {
+                stream = channel.open(EtcdMethod.LEASE_KEEP_ALIVE.path(), this);
             }
-            open.send(request);
+            stream.send(request);
         }
 
         @Override

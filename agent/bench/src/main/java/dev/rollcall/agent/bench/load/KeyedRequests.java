@@ -11,7 +11,6 @@ import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.SplittableRandom;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -43,18 +42,16 @@ final class KeyedRequests implements RequestGenerator {
         this.keySpace = options.keySpace();
         this.minResponseBytes = minResponseBytes;
         this.random = random;
-        message = messageWithKey.apply(filledKey(0)).toByteArray();
-        byte[] other = messageWithKey.apply(filledKey(1)).toByteArray();
+        message = messageWithKey.apply(filledKey("a")).toByteArray();
+        byte[] other = messageWithKey.apply(filledKey("b")).toByteArray();
         // A key begins where the encodings with two keys that share no byte begin to differ.
         keyOffsets = IntStream.range(0, message.length)
                 .filter(at -> message[at] != other[at] && (at == 0 || message[at - 1] == other[at - 1]))
                 .toArray();
     }
 
-    private ByteString filledKey(int with) {
-        byte[] key = new byte[keySizeBytes];
-        Arrays.fill(key, (byte) with);
-        return ByteString.copyFrom(key);
+    private ByteString filledKey(String letter) {
+        return ByteString.copyFromUtf8(letter.repeat(keySizeBytes));
     }
 
     /** Puts of random keys. */

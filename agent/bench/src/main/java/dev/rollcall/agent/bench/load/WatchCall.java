@@ -15,8 +15,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** A watch of keys, on a stream of its own. */
-public final class WatchCall implements AutoCloseable {
+public final class WatchCall implements ResponseListener, AutoCloseable {
     private final GrpcChannel channel;
+    private final Listener listener;
     private final CompletableFuture<GrpcChannel.Stream> stream = new CompletableFuture<>();
     private final CompletableFuture<Void> created = new CompletableFuture<>();
 
@@ -31,21 +32,21 @@ public final class WatchCall implements AutoCloseable {
     /** @param rangeEnd end of the range of keys, exclusive; empty for one key */
     public WatchCall(GrpcChannel channel, ByteString key, ByteString rangeEnd, Listener listener) {
         this.channel = channel;
+        this.listener = listener;
         byte[] request = WatchRequest.newBuilder()
                 .setCreateRequest(WatchCreateRequest.newBuilder().setKey(key).setRangeEnd(rangeEnd))
                 .build()
                 .toByteArray();
         channel.eventLoop().execute(() -> {
-            GrpcChannel.Stream opened = channel.open(EtcdMethod.WATCH.path(), new Responses(listener));
+            GrpcChannel.Stream opened = channel.open(EtcdMethod.WATCH.path(), this);
             opened.send(request);
             stream.complete(opened);
         });
     }
 
     /** Waits until the server has created the watch. */
-    public WatchCall awaitCreated() throws InterruptedException {
+    public void awaitCreated() throws InterruptedException {
         Calls.await(created);
-        return this;
     }
 
     @Override
@@ -53,38 +54,30 @@ public final class WatchCall implements AutoCloseable {
         var unused = stream.thenAccept(open -> channel.eventLoop().execute(open::cancel));
     }
 
-    private final class Responses implements ResponseListener {
-        private final Listener listener;
-
-        Responses(Listener listener) {
-            this.listener = listener;
+    @Override
+    public void onMessage(ByteBuf message) {
+        WatchResponse response;
+        try {
+            response = WatchResponse.parseFrom(message.nioBuffer());
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException(e);
         }
-
-        @Override
-        public void onMessage(ByteBuf message) {
-            WatchResponse response;
-            try {
-                response = WatchResponse.parseFrom(message.nioBuffer());
-            } catch (InvalidProtocolBufferException e) {
-                throw new IllegalStateException(e);
-            }
-            if (response.getCanceled()) {
-                end("the server canceled the watch: " + response.getCancelReason());
-            } else if (response.getCreated()) {
-                created.complete(null);
-            }
-            response.getEventsList().forEach(listener::onEvent);
+        if (response.getCanceled()) {
+            end("the server canceled the watch: " + response.getCancelReason());
+        } else if (response.getCreated()) {
+            created.complete(null);
         }
+        response.getEventsList().forEach(listener::onEvent);
+    }
 
-        @Override
-        public void onClose(@Nullable String error) {
-            end(error == null ? "the server ended the watch" : error);
-        }
+    @Override
+    public void onClose(@Nullable String error) {
+        end(error == null ? "the server ended the watch" : error);
+    }
 
-        private void end(String reason) {
-            if (!created.completeExceptionally(new CommandException("cannot create a watch: " + reason))) {
-                listener.onEnd(reason);
-            }
+    private void end(String reason) {
+        if (!created.completeExceptionally(new CommandException("cannot create a watch: " + reason))) {
+            listener.onEnd(reason);
         }
     }
 }
