@@ -93,8 +93,7 @@ record ClusterView(DemoCluster cast, DemoHttpClient api, StepRunner steps) {
      */
     private String leaderAsSeenBy(Sidecar voter, int reachable) {
         List<Member> members = api.members(voter.clientPort());
-        if (members == null
-                || members.stream().filter(member -> member.term() != null).count() < reachable) {
+        if (members.stream().filter(member -> member.term() != null).count() < reachable) {
             return "";
         }
         return members.stream()

@@ -12,7 +12,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Main class of {@code rollcall demo}. Runs all steps with a live status table, then keeps the cluster running until
@@ -115,7 +116,9 @@ public final class Demo {
             story.startCluster();
             printExamples();
             if (!settings.check) {
-                startTable();
+                Thread table = new Thread(this::showTables, "table");
+                table.setDaemon(true);
+                table.start();
             }
             story.newInstance();
             story.drain();
@@ -147,35 +150,24 @@ public final class Demo {
                         ? "All steps succeeded."
                         : "All steps succeeded, " + steps.lateSteps() + " of them LATE.");
         if (!settings.check) {
-            String agents = cast.voters().stream().map(Sidecar::clientAddress).collect(Collectors.joining(","));
             screen.print("Try:  ./rollcall instances --filter 'status == passing and service != orders' --endpoints "
-                    + agents);
+                    + cast.voterAddresses());
             screen.print("      " + digCommand());
             screen.print("The demo keeps running until Ctrl-C.");
         }
         return true;
     }
 
-    private void startTable() {
+    private void showTables() {
         long everyMs = screen.terminal() ? TERMINAL_TABLE_MS : PLAIN_TABLE_MS;
         StatusTable board = new StatusTable(cast, api);
-        Thread thread = new Thread(
-                () -> {
-                    try {
-                        while (!stopping) {
-                            List<String> lines = board.lines();
-                            if (!stopping) {
-                                screen.showTable(lines);
-                            }
-                            Thread.sleep(everyMs);
-                        }
-                    } catch (InterruptedException e) {
-                        Thread.currentThread().interrupt();
-                    }
-                },
-                "table");
-        thread.setDaemon(true);
-        thread.start();
+        while (!stopping) {
+            List<String> lines = board.lines();
+            if (!stopping) {
+                screen.showTable(lines);
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(everyMs));
+        }
     }
 
     private void printExamples() {

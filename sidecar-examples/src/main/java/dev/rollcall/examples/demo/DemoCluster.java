@@ -86,7 +86,7 @@ final class DemoCluster {
 
     /** Starts only the agent, to replace one that was killed while its service kept running. */
     void startAgent(Sidecar sidecar) {
-        sidecar.startAgent(children, membership(), settings);
+        sidecar.startAgent(children, this, settings);
     }
 
     /** Starts a command of {@code rollcall}. */
@@ -95,17 +95,17 @@ final class DemoCluster {
     }
 
     void startGateways() {
-        startGateway("gateway-retries-off", gatewayWithoutRetries, "off");
-        startGateway("gateway-retries-on", gatewayWithRetries, "on");
+        startGateway(gatewayWithoutRetries, "off");
+        startGateway(gatewayWithRetries, "on");
     }
 
-    private void startGateway(String name, int port, String retries) {
+    private void startGateway(int port, String retries) {
         children.example(
-                name,
+                "gateway-retries-" + retries,
                 Gateway.class,
                 List.of(
                         "--agents",
-                        membership().clientAddresses(),
+                        voterAddresses(),
                         "--services",
                         String.join(",", SERVICES),
                         "--port",
@@ -114,11 +114,15 @@ final class DemoCluster {
                         retries));
     }
 
-    private Sidecar.Membership membership() {
-        return new Sidecar.Membership(
-                voters.stream()
-                        .map(voter -> voter.agentName() + "=" + voter.peerUrl())
-                        .collect(Collectors.joining(",")),
-                voters.stream().map(Sidecar::clientAddress).collect(Collectors.joining(",")));
+    /** Returns {@code name=peerUrl} of each voter, separated by commas. */
+    String initialCluster() {
+        return voters.stream()
+                .map(voter -> voter.agentName() + "=" + voter.peerUrl())
+                .collect(Collectors.joining(","));
+    }
+
+    /** Returns {@code host:port} of each voter, separated by commas. */
+    String voterAddresses() {
+        return voters.stream().map(Sidecar::clientAddress).collect(Collectors.joining(","));
     }
 }

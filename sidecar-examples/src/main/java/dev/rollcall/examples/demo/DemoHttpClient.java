@@ -73,12 +73,11 @@ final class DemoHttpClient {
         return all;
     }
 
-    /** Returns the cluster members according to the agent at {@code port}; null if it does not respond. */
-    @Nullable
+    /** Returns the cluster members according to the agent at {@code port}; empty if it does not respond. */
     List<Member> members(int port) {
         String body = get(port, "/v1/members");
         return body == null
-                ? null
+                ? List.of()
                 : objects(new JsonArray(body))
                         .map(member -> new Member(
                                 member.getString("name"),
@@ -110,10 +109,7 @@ final class DemoHttpClient {
     @Nullable
     Double ttlRemainingSeconds(int port) {
         JsonObject response = getObject(port, "/v1/agent");
-        if (response == null) {
-            return null;
-        }
-        return objects(response.getJsonArray("services"))
+        return objects(response == null ? null : response.getJsonArray("services"))
                 .findFirst()
                 .map(service -> service.getDouble("ttlRemaining"))
                 .orElse(null);

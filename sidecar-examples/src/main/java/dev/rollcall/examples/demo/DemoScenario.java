@@ -2,11 +2,14 @@ package dev.rollcall.examples.demo;
 
 import dev.rollcall.examples.demo.DemoHttpClient.Registration;
 import java.time.Duration;
-import java.util.Iterator;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The steps of the demo and the state expected after each, as reported by agents, gateways and clients. */
@@ -21,6 +24,9 @@ final class DemoScenario {
     private static final Duration AGENT_RESTART_LIMIT = Duration.ofSeconds(10);
     private static final Duration AGENT_RETURN_LIMIT = Duration.ofSeconds(5);
 
+    private static final Duration COMMAND_LIMIT = Duration.ofSeconds(5);
+    private static final Duration FIRST_CHECK_LIMIT = Duration.ofSeconds(3);
+    private static final Duration SAMPLE_LIMIT = Duration.ofSeconds(10);
     private static final Duration HISTORY_LIMIT = Duration.ofSeconds(5);
     private static final Duration EXPIRY_GRACE = Duration.ofSeconds(2);
     private static final Duration MAX_REQUEST_TIME = Duration.ofSeconds(2);
@@ -45,10 +51,6 @@ final class DemoScenario {
     private final LoadGenerator withRetries;
     private final StepRunner steps;
     private final Terminal screen;
-    private final OperatorSteps operator;
-
-    private LoadGenerator.Phase phaseWithoutRetries = new LoadGenerator.Phase();
-    private LoadGenerator.Phase phaseWithRetries = new LoadGenerator.Phase();
 
     DemoScenario(
             DemoCluster cast,
@@ -66,7 +68,6 @@ final class DemoScenario {
         this.withRetries = withRetries;
         this.steps = steps;
         this.screen = screen;
-        this.operator = new OperatorSteps(cast, view, steps, screen);
     }
 
     /** Starts three voters, two client agents, five instances and two gateways. */
@@ -132,7 +133,7 @@ final class DemoScenario {
         steps.require(drained.join() == 200, "the drain request returned status " + drained.join());
         stop(leaving);
 
-        awaitRequests(phaseWithoutRetries.sent() + REQUESTS_AROUND_DRAIN);
+        awaitRequests(withoutRetries.phase().sent() + REQUESTS_AROUND_DRAIN);
         withoutRetries.rate(DEFAULT_RATE);
         endPhases(false);
     }
@@ -225,14 +226,31 @@ final class DemoScenario {
     /** (f) Registers a database that has no agent, at this port. */
     void external(int port) {
         screen.print("(f) Registering a database that has no agent: its definition is in the store.");
-        operator.registerExternal(port);
+        run(
+                cast.clients().get(0),
+                "register db --id db-1 --address 127.0.0.1 --port " + port + " --check tcp://127.0.0.1:" + port);
+        steps.await(
+                "a voter has checked it, and every agent lists it",
+                FIRST_CHECK_LIMIT,
+                () -> cast.initialSidecars().stream().allMatch(sidecar -> view.endpointsAre(sidecar, "db", "db-1")));
     }
 
     /** (g) Drains an instance at an agent that does not own it; no request fails. */
     void drainFromAnotherAgent() {
         screen.print("(g) Draining orders-2 from the agent of another service, and undoing that from a third one.");
         newPhases();
-        operator.drainFromAnotherAgent();
+        Sidecar agent = cast.sidecarOf("payments-1");
+        run(agent, "drain orders/orders-2 --reason new-disk");
+        steps.await(
+                "no agent and no gateway has orders-2 in its list",
+                LIST_UPDATE_LIMIT,
+                () -> view.endpointsAreEverywhere("orders", "orders-1", "orders-3"));
+        run(agent, "instances orders");
+        run(cast.sidecarOf("orders-3"), "drain orders/orders-2 --undo");
+        steps.await(
+                "all have it again",
+                LIST_UPDATE_LIMIT,
+                () -> view.endpointsAreEverywhere("orders", "orders-1", "orders-2", "orders-3"));
         endPhases(false);
     }
 
@@ -240,7 +258,25 @@ final class DemoScenario {
     void canary() {
         screen.print("(h) Making orders-3 a canary with 10 % of the traffic.");
         newPhases();
-        operator.splitTraffic(api);
+        Sidecar agent = cast.sidecarOf("payments-1");
+        run(agent, "set orders/orders-3 --tag canary");
+        steps.await(
+                "canary.orders is orders-3",
+                LIST_UPDATE_LIMIT,
+                () -> view.endpointsAre(agent, "canary.orders", "orders-3"));
+        run(agent, "split orders canary=10");
+        steps.await(
+                "orders-3 gets 8 to 12 % of 200 requests through a gateway",
+                SAMPLE_LIMIT, () -> {
+                    List<String> instances = Stream.generate(
+                                    () -> api.getObject(cast.gatewayWithoutRetries(), "/orders/"))
+                            .limit(200)
+                            .takeWhile(Objects::nonNull)
+                            .map(response -> response.getString("instance"))
+                            .toList();
+                    return instances.size() == 200 && Math.abs(Collections.frequency(instances, "orders-3") - 20) <= 4;
+                });
+        run(agent, "split orders --reset");
         endPhases(false);
     }
 
@@ -253,20 +289,28 @@ final class DemoScenario {
                 "it has the drain of orders-4, and the crash and the return of orders-3",
                 HISTORY_LIMIT,
                 () -> containsInOrder(api.history(agent.clientPort(), "orders"), RECORDED_EVENTS));
-        operator.run(agent, "history", "orders");
+        run(agent, "history orders");
+    }
+
+    /** Runs a command at an agent, and prints its output. */
+    private void run(Sidecar agent, String line) {
+        List<String> command = new ArrayList<>(List.of(line.split(" ", -1)));
+        command.addAll(List.of("--endpoints", agent.clientAddress()));
+        ChildProcess process = cast.startCommand(command);
+        steps.await("./rollcall " + String.join(" ", command), COMMAND_LIMIT, () -> !process.isAlive());
+        process.output().forEach(output -> screen.print("    " + output));
+        steps.require(process.exitCode() == 0, "the command's exit code is " + process.exitCode());
     }
 
     /** Whether a list has these elements in this order, possibly with others between them. */
     static boolean containsInOrder(List<String> list, List<String> elements) {
-        Iterator<String> remaining = list.iterator();
-        return elements.stream().allMatch(element -> {
-            while (remaining.hasNext()) {
-                if (remaining.next().equals(element)) {
-                    return true;
-                }
+        int found = 0;
+        for (String element : list) {
+            if (found < elements.size() && element.equals(elements.get(found))) {
+                found++;
             }
-            return false;
-        });
+        }
+        return found == elements.size();
     }
 
     private void stop(Sidecar leaving) {
@@ -356,7 +400,7 @@ final class DemoScenario {
         steps.await(
                 count + " requests have been sent",
                 Duration.ofSeconds(2 * REQUESTS_AROUND_DRAIN / DRAIN_RATE),
-                () -> phaseWithoutRetries.sent() >= count);
+                () -> withoutRetries.phase().sent() >= count);
     }
 
     private void requireNoFailure(LoadGenerator.Phase phase, String gateway) {
@@ -369,8 +413,8 @@ final class DemoScenario {
 
     /** Waits for the requests sent since {@link #newPhases}, and reports their outcome. */
     private void endPhases(boolean mayFailWithoutRetries) {
-        LoadGenerator.Phase completedWithoutRetries = phaseWithoutRetries;
-        LoadGenerator.Phase completedWithRetries = phaseWithRetries;
+        LoadGenerator.Phase completedWithoutRetries = withoutRetries.phase();
+        LoadGenerator.Phase completedWithRetries = withRetries.phase();
         newPhases();
         steps.await(
                 "every request has completed",
@@ -386,7 +430,7 @@ final class DemoScenario {
     }
 
     private void newPhases() {
-        phaseWithoutRetries = withoutRetries.newPhase();
-        phaseWithRetries = withRetries.newPhase();
+        withoutRetries.newPhase();
+        withRetries.newPhase();
     }
 }

@@ -78,10 +78,12 @@ final class LoadGenerator {
     }
 
     /** Starts a new phase, which counts the requests sent from now on. */
-    Phase newPhase() {
-        Phase next = new Phase();
-        phase = next;
-        return next;
+    void newPhase() {
+        phase = new Phase();
+    }
+
+    Phase phase() {
+        return phase;
     }
 
     /** Returns the number of successful responses from an instance. */

@@ -3,6 +3,7 @@ package dev.rollcall.examples.demo;
 import dev.rollcall.examples.ExampleService;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** A service instance and its agent: two processes that can be stopped separately. */
@@ -64,22 +65,14 @@ final class Sidecar {
         return "http://127.0.0.1:" + peerPort;
     }
 
-    /**
-     * Returns the agent's process.
-     *
-     * @throws IllegalStateException if it has not been started
-     */
+    /** Returns the agent's process, which must have been started. */
     ChildProcess agent() {
-        return started(agent);
+        return Objects.requireNonNull(agent, agentName);
     }
 
-    /**
-     * Returns the service's process.
-     *
-     * @throws IllegalStateException if it has not been started
-     */
+    /** Returns the service's process, which must have been started. */
     ChildProcess app() {
-        return started(app);
+        return Objects.requireNonNull(app, instance);
     }
 
     /** Whether the agent can respond: it was started, and has neither exited nor been paused. */
@@ -101,59 +94,32 @@ final class Sidecar {
     }
 
     /** Starts or restarts the agent, on its existing data if there is any. */
-    void startAgent(DemoProcesses children, Membership membership, Demo.Settings settings) {
+    void startAgent(DemoProcesses children, DemoCluster cluster, Demo.Settings settings) {
         List<String> arguments = new ArrayList<>(List.of(
                 "agent",
-                "--name",
-                agentName,
-                "--listen-client-urls",
-                "http://" + clientAddress(),
-                "--advertise-client-urls",
-                "http://" + clientAddress(),
-                "--dns-listen",
-                "127.0.0.1:" + dnsPort,
-                "--service",
-                service,
-                "--service-id",
-                instance,
-                "--service-address",
-                "127.0.0.1",
-                "--service-port",
-                "" + servicePort,
-                "--check",
-                "http://127.0.0.1:" + servicePort + "/health",
-                "--check-interval",
-                "500ms",
-                "--ttl",
-                settings.ttlSeconds() + "s",
-                "--drain-delay",
-                settings.drainDelaySeconds() + "s"));
+                "--name=" + agentName,
+                "--listen-client-urls=http://" + clientAddress(),
+                "--advertise-client-urls=http://" + clientAddress(),
+                "--dns-listen=127.0.0.1:" + dnsPort,
+                "--service=" + service,
+                "--service-id=" + instance,
+                "--service-address=127.0.0.1",
+                "--service-port=" + servicePort,
+                "--check=http://127.0.0.1:" + servicePort + "/health",
+                "--check-interval=500ms",
+                "--ttl=" + settings.ttlSeconds() + "s",
+                "--drain-delay=" + settings.drainDelaySeconds() + "s"));
         if (voter) {
             arguments.addAll(List.of(
                     "--data-dir", children.directory().resolve(agentName).toString(),
                     "--listen-peer-urls", peerUrl(),
                     "--initial-advertise-peer-urls", peerUrl(),
-                    "--initial-cluster", membership.initialCluster(),
+                    "--initial-cluster", cluster.initialCluster(),
                     "--initial-cluster-state", "new",
                     "--initial-cluster-token", "rollcall-demo"));
         } else {
-            arguments.addAll(List.of("--role", "client", "--join", membership.clientAddresses()));
+            arguments.addAll(List.of("--role", "client", "--join", cluster.voterAddresses()));
         }
         agent = children.rollcall(agentName, arguments);
-    }
-
-    /**
-     * Cluster configuration of the agents.
-     *
-     * @param initialCluster {@code name=peerUrl} of each voter, separated by commas
-     * @param clientAddresses {@code host:port} of each voter, separated by commas
-     */
-    record Membership(String initialCluster, String clientAddresses) {}
-
-    private ChildProcess started(@Nullable ChildProcess process) {
-        if (process == null) {
-            throw new IllegalStateException(instance + " and its agent have not been started");
-        }
-        return process;
     }
 }

@@ -5,6 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The live status table: members, instances and gateway counters, as reported by agents and gateways. */
@@ -17,9 +19,13 @@ record StatusTable(DemoCluster cast, DemoHttpClient api) {
         addAgents(lines);
         lines.add("");
         lines.add(row("INSTANCE", "STATUS", "TTL LEFT", "RESPONSES", "FAILED"));
-        JsonObject statsWithoutRetries = stats(cast.gatewayWithoutRetries());
-        JsonObject statsWithRetries = stats(cast.gatewayWithRetries());
-        addInstances(lines, statsWithoutRetries, statsWithRetries);
+        JsonObject statsWithoutRetries = api.getObject(cast.gatewayWithoutRetries(), "/_stats");
+        JsonObject statsWithRetries = api.getObject(cast.gatewayWithRetries(), "/_stats");
+        addInstances(
+                lines,
+                Stream.of(statsWithoutRetries, statsWithRetries)
+                        .filter(Objects::nonNull)
+                        .toList());
         lines.add("");
         lines.add(gateway("retries off", statsWithoutRetries));
         lines.add(gateway("retries on", statsWithRetries));
@@ -29,10 +35,8 @@ record StatusTable(DemoCluster cast, DemoHttpClient api) {
     private void addAgents(List<String> lines) {
         List<DemoHttpClient.Member> members = List.of();
         for (Sidecar voter : cast.voters()) {
-            List<DemoHttpClient.Member> seen = voter.isAgentRunning() ? api.members(voter.clientPort()) : null;
-            if (seen != null) {
-                members = seen;
-                break;
+            if (members.isEmpty() && voter.isAgentRunning()) {
+                members = api.members(voter.clientPort());
             }
         }
         for (Sidecar sidecar : cast.all()) {
@@ -52,8 +56,7 @@ record StatusTable(DemoCluster cast, DemoHttpClient api) {
         }
     }
 
-    private void addInstances(
-            List<String> lines, @Nullable JsonObject statsWithoutRetries, @Nullable JsonObject statsWithRetries) {
+    private void addInstances(List<String> lines, List<JsonObject> stats) {
         Map<String, DemoHttpClient.Registration> registrations = null;
         for (Sidecar sidecar : cast.all()) {
             if (registrations == null && sidecar.isAgentRunning()) {
@@ -68,28 +71,17 @@ record StatusTable(DemoCluster cast, DemoHttpClient api) {
                     sidecar.instance(),
                     registration == null ? "-" : registration.status(),
                     left == null ? "-" : String.format(Locale.ROOT, "%.0f s", left),
-                    ""
-                            + (count(statsWithoutRetries, sidecar, "answered")
-                                    + count(statsWithRetries, sidecar, "answered")),
-                    ""
-                            + (count(statsWithoutRetries, sidecar, "unreachable")
-                                    + count(statsWithoutRetries, sidecar, "broken")
-                                    + count(statsWithRetries, sidecar, "unreachable")
-                                    + count(statsWithRetries, sidecar, "broken"))));
+                    "" + count(stats, sidecar, "answered"),
+                    "" + (count(stats, sidecar, "unreachable") + count(stats, sidecar, "broken"))));
         }
     }
 
-    private @Nullable JsonObject stats(int gatewayPort) {
-        return api.getObject(gatewayPort, "/_stats");
-    }
-
-    private static long count(@Nullable JsonObject stats, Sidecar sidecar, String what) {
-        if (stats == null) {
-            return 0;
-        }
-        JsonObject counts =
-                stats.getJsonObject("instances").getJsonObject(sidecar.service() + "/" + sidecar.instance());
-        return counts == null ? 0 : counts.getLong(what);
+    private static long count(List<JsonObject> stats, Sidecar sidecar, String what) {
+        String name = sidecar.service() + "/" + sidecar.instance();
+        return stats.stream()
+                .map(gateway -> gateway.getJsonObject("instances").getJsonObject(name))
+                .mapToLong(counts -> counts == null ? 0 : counts.getLong(what))
+                .sum();
     }
 
     private static String gateway(String name, @Nullable JsonObject stats) {
