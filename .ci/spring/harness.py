@@ -17,7 +17,7 @@ from pathlib import Path
 CHECKOUT = Path(__file__).resolve().parents[2]
 MANUAL = (CHECKOUT / "docs/spring.md").read_text()
 # Pairs of the versions of Spring Boot and Spring Cloud. The manual's poms have the first.
-VERSIONS = re.findall(r"^\| (\d[\d.]+) \| (\d[\d.]+) \|$", MANUAL, re.M)
+VERSIONS = re.findall(r"^\| (\d[\d.]+) \| (\d[\d.]+) \|$", MANUAL, re.MULTILINE)
 JVM_OPTIONS = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
 TIMEOUT_SECONDS = 300
 
@@ -31,7 +31,7 @@ def manual_lines(prefix):
 
 def manual_files(versions):
     """Returns the files that the manual shows, by their paths, with the given versions in the poms."""
-    files = dict(re.findall(r"^`(\S+/\S+)`:\n\n```\w+\n(.*?)^```$", MANUAL, re.M | re.S))
+    files = dict(re.findall(r"^`(\S+/\S+)`:\n\n```\w+\n(.*?)^```$", MANUAL, re.MULTILINE | re.DOTALL))
     for shown, wanted in zip(VERSIONS[0], versions):
         if not any(f">{shown}<" in text for text in files.values()):
             sys.exit(f"the poms in docs/spring.md do not have the version {shown} of its table")
