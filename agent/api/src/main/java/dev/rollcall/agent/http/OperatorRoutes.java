@@ -76,7 +76,7 @@ public final class OperatorRoutes {
     public static Handler<HttpServerRequest> starting(
             Vertx vertx, Metrics metrics, Supplier<String> progress, Consumer<Router> apis) {
         BackendHealth health =
-                new BackendHealth(null, new BackendHealth.Role() {}, Duration.ZERO, progress::get, () -> null);
+                new BackendHealth(null, new BackendHealth.Role() {}, Duration.ZERO, progress, () -> null);
         return probesAnd(vertx, health, metrics, router -> {
             apis.accept(router);
             router.route().handler(context -> Problem.send(context, 503, "this agent is starting: " + progress.get()));
