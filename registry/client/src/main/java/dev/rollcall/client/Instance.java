@@ -117,6 +117,11 @@ public final class Instance {
         return with(copy -> copy.drainDelay = delay);
     }
 
+    @Override
+    public String toString() {
+        return id();
+    }
+
     /** Returns an ID that is unique at the agent, and the same after a restart. */
     String id() {
         return AgentRegistration.defaultId(service, (String) entry.getOrDefault("address", ""), port);

@@ -29,7 +29,10 @@ record RegistrationRequests(HttpAgent agent) implements AgentRegistration.Transp
             response = agent.send(method, path, body).join();
         } catch (CompletionException e) {
             boolean certificates = isCertificateProblem(e);
-            String advice = certificates ? "; check the CA file and the client certificate" : "";
+            // An agent that refuses the client's certificate sends an alert.
+            String advice = certificates || HttpAgent.reason(e).contains("certificate")
+                    ? "; check the CA file and the client certificate"
+                    : "";
             throw new RegistrationException(prefix + HttpAgent.reason(e) + advice, 0, certificates);
         }
         if (response.status() != 200) {

@@ -22,6 +22,7 @@ final class TargetFeed implements EventStream.Listener {
     /** Why the last attempt has failed; null while an agent sends lists. */
     private volatile @Nullable String problem;
 
+    private final long startNanos = System.nanoTime();
     private volatile boolean closed;
 
     TargetFeed(String target, EventStream.Agents agents, FollowedList.Settings settings, Executor workers) {
@@ -35,6 +36,15 @@ final class TargetFeed implements EventStream.Listener {
 
     CompletableFuture<List<Endpoint>> endpoints() {
         return closed ? CompletableFuture.failedFuture(closedException()) : latest.await(agents, this::timeout);
+    }
+
+    /** Once the first list is overdue, a lookup fails at once, so that the requests of a gateway without an agent do not pile up. */
+    CompletableFuture<List<Endpoint>> lookup() {
+        long now = System.nanoTime();
+        lookupNanos = now;
+        boolean overdue = latest.get() == null
+                && now - startNanos > agents.firstListTimeout().toNanos();
+        return overdue ? CompletableFuture.failedFuture(timeout()) : endpoints();
     }
 
     boolean hasEndpoints() {

@@ -75,9 +75,7 @@ final class TargetFeeds {
     }
 
     synchronized CompletableFuture<List<Endpoint>> lookup(String target) {
-        TargetFeed feed = follow(target);
-        feed.lookupNanos = System.nanoTime();
-        return feed.endpoints();
+        return follow(target).lookup();
     }
 
     private TargetFeed follow(String text) {

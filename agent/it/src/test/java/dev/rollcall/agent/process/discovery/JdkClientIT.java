@@ -141,6 +141,7 @@ class JdkClientIT {
                     () -> assertThrows(NoEndpointsException.class, wrong::pick)
                             .toString()
                             .contains("status 400"));
+            assertTrue(impatient.lookup("web?port=a&port=b").isCompletedExceptionally());
         }
     }
 
