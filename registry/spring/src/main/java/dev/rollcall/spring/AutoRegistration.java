@@ -49,6 +49,7 @@ final class AutoRegistration implements SmartLifecycle {
                     "Not registering with Rollcall: there is no web server, and rollcall.registration.port is not set");
             return;
         }
+        LOG.info("Registering " + instance + " with Rollcall");
         registration = rollcall.register(instance.withHealth(this::health));
         reportReadiness();
     }
@@ -59,6 +60,7 @@ final class AutoRegistration implements SmartLifecycle {
         Registration current = registration;
         registration = null;
         if (current != null) {
+            LOG.info("Deregistering from Rollcall, and serving requests for the drain delay");
             current.close();
         }
     }

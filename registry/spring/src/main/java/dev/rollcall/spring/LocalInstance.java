@@ -51,7 +51,7 @@ final class LocalInstance {
             instance = instance.withPort(named.getKey(), named.getValue());
         }
         String address = service.address() != null ? service.address() : serverAddress(binder);
-        return address == null ? instance : instance.withAddress(address);
+        return address == null ? instance : instance.withAddress(address.strip());
     }
 
     /** Runs the indicators of Actuator's readiness group, if there is one. They may block. */
@@ -79,7 +79,7 @@ final class LocalInstance {
                     "Rollcall needs the name of the service. Set spring.application.name, or set"
                             + " rollcall.registration.enabled=false if the application only calls other services.");
         }
-        return name;
+        return name.strip();
     }
 
     /** Asks the context, because parent and child contexts share the property {@code local.server.port}. */
@@ -107,6 +107,7 @@ final class LocalInstance {
 
     private Map<String, String> meta(Binder binder) {
         Map<String, String> meta = new LinkedHashMap<>(service.meta());
+        meta.replaceAll((key, value) -> value.strip());
         // Boot turns TLS on as soon as any property below server.ssl is set.
         boolean configured = binder.bind("server.ssl", Bindable.mapOf(String.class, Object.class))
                 .isBound();

@@ -2,8 +2,11 @@ package dev.rollcall.spring;
 
 import dev.rollcall.client.Rollcall;
 import dev.rollcall.client.RollcallBuilder;
+import java.io.File;
+import java.nio.file.Path;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
@@ -14,7 +17,8 @@ import org.springframework.core.env.Environment;
 
 /** Creates the {@link Rollcall} client, and registers the application with it. */
 @AutoConfiguration
-@ConditionalOnBooleanProperty(name = "rollcall.enabled", matchIfMissing = true)
+// A condition on a property would take "true " for false.
+@ConditionalOnExpression("${rollcall.enabled:true}")
 @EnableConfigurationProperties(RollcallProperties.class)
 @Lazy(false)
 public class RollcallAutoConfiguration {
@@ -26,29 +30,30 @@ public class RollcallAutoConfiguration {
                 .zone(properties.effectiveZone(environment))
                 .firstListTimeout(properties.firstListTimeout())
                 .maxTargets(properties.maxTargets());
-        if (properties.token() != null && !properties.token().isEmpty()) {
+        if (properties.token() != null && !properties.token().isBlank()) {
             builder.token(properties.token());
         }
         if (properties.caFile() != null) {
-            builder.caFile(properties.caFile().toPath());
+            builder.caFile(path(properties.caFile()));
         }
         if (properties.certFile() != null && properties.keyFile() != null) {
-            builder.certificate(
-                    properties.certFile().toPath(), properties.keyFile().toPath());
+            builder.certificate(path(properties.certFile()), path(properties.keyFile()));
         }
         if (properties.cacheDirectory() != null) {
-            builder.cacheDirectory(properties.cacheDirectory().toPath());
+            builder.cacheDirectory(path(properties.cacheDirectory()));
         }
         return builder.build();
     }
 
+    /** A properties file keeps the blanks at the end of a line. */
+    private static Path path(File file) {
+        return Path.of(file.getPath().strip());
+    }
+
     @Bean
+    @ConditionalOnExpression("${rollcall.registration.enabled:true}")
     @ConditionalOnBooleanProperty(
-            name = {
-                "rollcall.registration.enabled",
-                "spring.cloud.discovery.enabled",
-                "spring.cloud.service-registry.auto-registration.enabled"
-            },
+            name = {"spring.cloud.discovery.enabled", "spring.cloud.service-registry.auto-registration.enabled"},
             matchIfMissing = true)
     AutoRegistration rollcallRegistration(
             Rollcall rollcall,

@@ -7,6 +7,7 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.cloud.client.loadbalancer.LoadBalanced;
 import org.springframework.cloud.loadbalancer.annotation.LoadBalancerClientSpecification;
 import org.springframework.context.ApplicationEventPublisher;
@@ -18,9 +19,8 @@ import org.springframework.context.annotation.Lazy;
         after = RollcallAutoConfiguration.class,
         afterName = "org.springframework.cloud.gateway.discovery.GatewayDiscoveryClientAutoConfiguration")
 @ConditionalOnClass(LoadBalancerClientSpecification.class)
-@ConditionalOnBooleanProperty(
-        name = {"rollcall.enabled", "spring.cloud.discovery.enabled"},
-        matchIfMissing = true)
+@ConditionalOnExpression("${rollcall.enabled:true}")
+@ConditionalOnBooleanProperty(name = "spring.cloud.discovery.enabled", matchIfMissing = true)
 @Lazy(false)
 public class RollcallDiscoveryAutoConfiguration {
     RollcallDiscoveryAutoConfiguration(ListableBeanFactory beans) {

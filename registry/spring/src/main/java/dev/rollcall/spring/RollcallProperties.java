@@ -46,7 +46,7 @@ public record RollcallProperties(
 
     /** Returns the zone of this application, or an empty text if it has none. */
     String effectiveZone(Environment environment) {
-        return zone != null ? zone : environment.getProperty("spring.cloud.loadbalancer.zone", "");
+        return (zone != null ? zone : environment.getProperty("spring.cloud.loadbalancer.zone", "")).strip();
     }
 
     /** Leaves out the token. */

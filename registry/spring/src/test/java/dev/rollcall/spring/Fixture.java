@@ -75,6 +75,7 @@ final class Fixture {
                         "logging.level.root=error",
                         "spring.autoconfigure.exclude=" + String.join(",", excluded),
                         "rollcall.agents=127.0.0.1:" + agent.clientPort(),
+                        "rollcall.first-list-timeout=60s",
                         "rollcall.registration.drain-delay=0s")
                 .properties(properties)
                 .run();

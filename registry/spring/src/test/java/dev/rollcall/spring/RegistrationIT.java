@@ -234,9 +234,24 @@ class RegistrationIT {
     }
 
     @Test
+    void blanksAfterValuesAreIgnored() throws Exception {
+        fixture.run(
+                NO_SERVER,
+                "spring.application.name=blanks ",
+                "rollcall.enabled=true ",
+                "rollcall.zone=a ",
+                "rollcall.registration.enabled=true ",
+                "rollcall.registration.address=127.0.0.2 ",
+                "rollcall.registration.port=9090 ",
+                "rollcall.registration.meta.k=v ");
+        fixture.awaitListed("blanks?zone=a", "'k':'v'");
+    }
+
+    @Test
     void aRefusalStopsTheStart() {
-        assertInstanceOf(
-                RegistrationException.class, failureOf("rollcall.registration.meta.long=" + "x".repeat(1_000)));
+        Throwable refusal = failureOf("rollcall.registration.meta.long=" + "x".repeat(1_000));
+        assertInstanceOf(RegistrationException.class, refusal);
+        assertTrue(new RefusalAnalyzer().analyze(refusal).getAction().contains("rollcall.registration.*"));
     }
 
     private static Throwable failureOf(String property) {
