@@ -106,8 +106,6 @@ public final class Agent {
 
     /**
      * The components that exist once the data on disk has been recovered.
-     *
-     * @param own executes the calls of this agent itself
      */
     private record Components(AgentRole role, BackendHealth health, StatusProbes probes, Discovery discovery) {}
 
