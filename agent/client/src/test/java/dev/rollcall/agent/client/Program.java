@@ -41,6 +41,8 @@ public final class Program implements AutoCloseable {
             "micromamba install -c conda-forge traefik",
             "kube-apiserver",
             "micromamba install -c conda-forge kubernetes-server",
+            "kube-controller-manager",
+            "micromamba install -c conda-forge kubernetes-server",
             "helm",
             "micromamba install -c conda-forge kubernetes-helm",
             "vault",

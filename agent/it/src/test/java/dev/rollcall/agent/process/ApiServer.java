@@ -27,18 +27,23 @@ import javax.net.ssl.TrustManagerFactory;
 /** A running kube-apiserver without nodes. It listens on the loopback address, and knows no other. */
 public final class ApiServer implements AutoCloseable {
     private static final long START_S = 240;
-    private static final String TOKEN = "test-token";
+    static final String TOKEN = "test-token";
     private static final List<String> OWN_OBJECTS =
             List.of("kube-system", "kube-public", "kube-node-lease", "default/services/kubernetes");
 
     private final Path directory;
-    private final int port = TestCluster.ports(1).get(0);
+    private final int port;
     private final Process process;
     private final HttpClient http;
 
     /** Starts it, and waits until it is ready. */
     public ApiServer(Path directory, int storePort) throws Exception {
+        this(directory, storePort, TestCluster.ports(1).get(0), List.of());
+    }
+
+    ApiServer(Path directory, int storePort, int port, List<String> flags) throws Exception {
         this.directory = directory;
+        this.port = port;
         Path key = directory.resolve("accounts.key");
         if (!Files.exists(key)) {
             KeyPairGenerator keys = KeyPairGenerator.getInstance("RSA");
@@ -48,7 +53,7 @@ public final class ApiServer implements AutoCloseable {
             Files.writeString(key, "-----BEGIN PRIVATE KEY-----\n" + encoded + "\n-----END PRIVATE KEY-----\n");
         }
         Path tokens = Files.writeString(directory.resolve("tokens.csv"), TOKEN + ",admin,1,system:masters\n");
-        ProcessBuilder builder = new ProcessBuilder(List.of(
+        ProcessBuilder builder = new ProcessBuilder(
                 "kube-apiserver",
                 "--etcd-servers=http://127.0.0.1:" + storePort,
                 "--etcd-compaction-interval=20s",
@@ -57,13 +62,14 @@ public final class ApiServer implements AutoCloseable {
                 "--external-hostname=127.0.0.1",
                 "--secure-port=" + port,
                 "--endpoint-reconciler-type=none",
-                "--service-cluster-ip-range=10.96.0.0/24",
+                "--service-cluster-ip-range=10.96.0.0/16",
                 "--cert-dir=" + directory.resolve("certificates"),
                 "--token-auth-file=" + tokens,
                 "--authorization-mode=RBAC",
                 "--service-account-issuer=https://127.0.0.1",
                 "--service-account-key-file=" + key,
-                "--service-account-signing-key-file=" + key));
+                "--service-account-signing-key-file=" + key);
+        builder.command().addAll(flags);
         builder.environment().clear(); // no proxy
         process = builder.redirectErrorStream(true)
                 .redirectOutput(directory.resolve("apiserver.log").toFile())
@@ -144,6 +150,15 @@ public final class ApiServer implements AutoCloseable {
                 request(path)
                         .header("Content-Type", "application/json")
                         .POST(HttpRequest.BodyPublishers.ofString(object.encode())));
+    }
+
+    HttpResponse<String> send(String token, String method, String path, String type, String body)
+            throws IOException, InterruptedException {
+        HttpRequest.Builder request = request(path)
+                .setHeader("Authorization", "Bearer " + token)
+                .header("Content-Type", type)
+                .method(method, HttpRequest.BodyPublishers.ofString(body));
+        return http.send(request.build(), HttpResponse.BodyHandlers.ofString());
     }
 
     private JsonObject send(int status, HttpRequest.Builder request) throws IOException, InterruptedException {

@@ -4,9 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.client.Program;
-import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.ApiServer;
+import dev.rollcall.agent.process.ControlPlane;
 import dev.rollcall.agent.process.IsolatedNetwork;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.registry.fixture.Await;
@@ -40,10 +39,7 @@ class ChartIT {
     private final Path directory;
 
     @SuppressWarnings("NullAway.Init")
-    private static AgentProcess store;
-
-    @SuppressWarnings("NullAway.Init")
-    private static ApiServer kubernetes;
+    private static ControlPlane kubernetes;
 
     ChartIT(@TempDir Path directory) {
         this.directory = directory;
@@ -51,21 +47,14 @@ class ChartIT {
 
     @BeforeAll
     static void start(@TempDir Path directory) throws Exception {
-        List.of("helm", "kube-apiserver").forEach(Program::assume);
-        store = AgentProcess.singleVoter("store", directory);
-        store.start();
-        new AgentMonitor(store.clientPort()).awaitReady();
-        kubernetes = new ApiServer(directory, store.clientPort());
-        kubernetes.create(CORE + "serviceaccounts", JsonObject.of("metadata", JsonObject.of("name", "default")));
+        Program.assume("helm");
+        kubernetes = new ControlPlane(directory);
     }
 
     @AfterAll
     static void stop() {
         if (kubernetes != null) {
             kubernetes.close();
-        }
-        if (store != null) {
-            store.close();
         }
     }
 
@@ -90,7 +79,7 @@ class ChartIT {
         JsonObject agent = JsonObject.of("join", "a:2379,b:2379, https://[::1]:2379", "certificates", true)
                 .put("image", "[::1]:5000/rollcall")
                 .put("environment", environment);
-        install("parent", "" + parent, JsonObject.of("rollcall", voters, "agent", agent));
+        kubernetes.install("parent", parent, JsonObject.of("rollcall", voters, "agent", agent));
 
         JsonObject set = kubernetes.get(APPS + "statefulsets/no");
         JsonObject sidecar = first(kubernetes.get(CORE + "pods/web").getJsonObject("spec"), "initContainers");
@@ -112,11 +101,11 @@ class ChartIT {
     void theJobCreatesTheUserWithWhichTheExampleRegistersAndDrains() throws Exception {
         JsonObject values =
                 JsonObject.of("example", true, "auth", JsonObject.of("enabled", true, "services", JsonArray.of("web")));
-        install("rollcall", chart(), values);
+        kubernetes.install("rollcall", values);
         for (String user : List.of("root", "rollcall-voter", "web")) {
             Files.writeString(directory.resolve(user + ".password"), password(user));
         }
-        install("rollcall", chart(), values);
+        kubernetes.install("rollcall", values);
         assertEquals(Files.readString(directory.resolve("web.password")), password("web"), "an upgrade keeps it");
 
         IsolatedNetwork network = new IsolatedNetwork(directory);
@@ -195,24 +184,10 @@ class ChartIT {
         return Shipped.ROOT.resolve("deploy/helm/rollcall").toString();
     }
 
-    /** Helm would wait for the Job, which no controller runs. */
-    private void install(String release, String chart, JsonObject values) throws Exception {
-        Path file = Files.writeString(directory.resolve("values.json"), values.encode());
-        helm("upgrade", "--install", "--no-hooks", release, chart, "--values=" + file);
-    }
-
     private JsonObject createJob(String release) throws Exception {
-        String hooks = helm("get", "hooks", release);
+        String hooks = kubernetes.helm("get", "hooks", release);
         Map<String, Object> job = new Yaml().load(hooks.substring(hooks.indexOf("---")));
         return kubernetes.create("/apis/batch/v1/namespaces/default/jobs?fieldValidation=Strict", new JsonObject(job));
-    }
-
-    private String helm(String... words) throws Exception {
-        List<String> line = new ArrayList<>(List.of(
-                "env", "-i", "PATH=" + System.getenv("PATH"), "HOME=" + directory, "helm", "--namespace=default"));
-        line.addAll(kubernetes.helmOptions());
-        line.addAll(List.of(words));
-        return Program.run(0, line);
     }
 
     private static JsonObject pod(JsonObject owner) {
