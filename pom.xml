@@ -49,6 +49,7 @@
     <archunit.version>1.5.0</archunit.version>
     <!-- The catalog uses classes of Hazelcast that are not its public API: EmbeddedHazelcastTest tells whether they still fit. -->
     <hazelcast.version>5.7.0</hazelcast.version>
+    <fabric8.version>8.0.0</fabric8.version>
     <re2j.version>1.8</re2j.version>
     <freemarker.version>2.3.35</freemarker.version>
     <bouncycastle.version>1.86</bouncycastle.version>
@@ -219,6 +220,11 @@
       </dependency>
       <dependency>
         <groupId>dev.rollcall</groupId>
+        <artifactId>rollcall-agent-kubernetes</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rollcall</groupId>
         <artifactId>rollcall-agent-server</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -299,6 +305,12 @@
         <groupId>com.fasterxml.jackson.dataformat</groupId>
         <artifactId>jackson-dataformat-yaml</artifactId>
         <version>${jackson.version}</version>
+      </dependency>
+      <!-- The version that the Kubernetes client asks for. Its Jackson 3, which Vert.x chooses, would take an older one. -->
+      <dependency>
+        <groupId>org.snakeyaml</groupId>
+        <artifactId>snakeyaml-engine</artifactId>
+        <version>3.1.1</version>
       </dependency>
       <!-- The version that Jackson asks for. Vert.x would choose an older one. -->
       <dependency>

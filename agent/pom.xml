@@ -23,6 +23,7 @@
     <module>dns</module>
     <module>xds</module>
     <module>cli</module>
+    <module>kubernetes</module>
     <module>server</module>
     <module>fleet</module>
     <module>bench</module>
