@@ -54,11 +54,6 @@ interface AgentRole extends BackendHealth.Role {
     /** Makes another voter the leader if this agent is. Blocks. */
     default void transferLeadership() {}
 
-    /** Whether the cluster's member list contains this agent's name, if it is a member. A learner has caught up by then. */
-    default boolean isPublished() {
-        return true;
-    }
-
     /**
      * Reports the address at which other hosts reach this one, when it becomes known and whenever it changes; null when it
      * is lost. Services without a configured address are registered with it.

@@ -40,6 +40,11 @@ public final class BackendHealth {
             return false;
         }
 
+        /** Whether the cluster's member list contains this agent's name, if it is a member. A learner has caught up by then. */
+        default boolean isPublished() {
+            return true;
+        }
+
         /** Whether the agent is configured with services, which it cannot register as an unknown user. */
         default boolean needsUser() {
             return false;
@@ -105,7 +110,10 @@ public final class BackendHealth {
         return backend == null || role.holdsStore();
     }
 
-    /** Performs a read; fails with the reason in the message. */
+    /**
+     * Performs a read; fails with the reason in the message. A linearizable one also fails until a new member has published its
+     * name, because scripts use that name as soon as the member is ready. A restart needs no write for this.
+     */
     public Future<Void> read(boolean linearizable) {
         // Require a leader, because without one a linearizable read would only fail after its deadline.
         Future<byte[]> response =
@@ -114,7 +122,12 @@ public final class BackendHealth {
             if (failure != null && role.needsUser() && EtcdError.USER_EMPTY.matches(failure)) {
                 return Future.failedFuture("authentication is enabled: set --agent-user and --agent-password-file");
             }
-            return failure == null || isAuthError(failure) ? Future.succeededFuture() : Future.failedFuture(failure);
+            if (failure != null && !isAuthError(failure)) {
+                return Future.failedFuture(failure);
+            }
+            return linearizable && !role.isPublished()
+                    ? Future.failedFuture("this new member has not published its name to the cluster yet")
+                    : Future.succeededFuture();
         });
     }
 

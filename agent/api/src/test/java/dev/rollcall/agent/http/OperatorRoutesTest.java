@@ -34,6 +34,7 @@ class OperatorRoutesTest {
     private volatile @Nullable String starting;
     private volatile @Nullable String incomingSnapshot;
     private volatile @Nullable String checkProblem;
+    private volatile boolean published = true;
     private RouteTestServer member;
     private RouteTestServer client;
 
@@ -72,6 +73,11 @@ class OperatorRoutesTest {
             @Override
             public boolean holdsStore() {
                 return holdsStore;
+            }
+
+            @Override
+            public boolean isPublished() {
+                return published;
             }
 
             @Override
@@ -196,6 +202,29 @@ class OperatorRoutesTest {
                 member.get("/health").body());
         starting = null;
         assertEquals("ok\n", member.get("/readyz").body());
+    }
+
+    @Test
+    void newMemberIsNotReadyBeforeItsNameIsPublished() throws Exception {
+        published = false;
+        RouteTestServer.Response ready = member.get("/readyz");
+        assertEquals(503, ready.status());
+        assertTrue(ready.body().contains("has not published its name"), ready.body());
+        assertEquals(503, member.get("/health").status());
+        assertEquals(200, member.get("/health?serializable=true").status());
+        assertEquals(200, member.get("/livez").status());
+        published = true;
+        assertEquals(200, member.get("/readyz").status());
+        assertEquals(200, member.get("/health").status());
+    }
+
+    @Test
+    void missingLeaderIsReportedBeforeMissingName() throws Exception {
+        published = false;
+        backend.linearizableFails = EtcdError.NO_LEADER.exception();
+        assertEquals(
+                "[-]linearizable_read failed: etcdserver: no leader\n",
+                member.get("/readyz/linearizable_read").body());
     }
 
     @Test

@@ -186,6 +186,12 @@ public final class LiveCluster implements AutoCloseable {
         List<Node> first = Stream.of(names).map(this::node).toList();
         first.forEach(node -> node.start("new", first));
         first.forEach(this::awaitServing);
+        for (Node node : first) {
+            Await.until(
+                    node + " lists all members by name",
+                    () -> list(node, false).stream()
+                            .noneMatch(member -> member.getName().isEmpty()));
+        }
         return this;
     }
 
@@ -249,7 +255,8 @@ public final class LiveCluster implements AutoCloseable {
         Await.until("there is a leader", () -> {
             long leader = status(at).getLeader();
             found[0] = list(at, false).stream()
-                    .filter(member -> member.getID() == leader)
+                    .filter(member ->
+                            member.getID() == leader && !member.getName().isEmpty())
                     .map(member -> node(member.getName()))
                     .findFirst()
                     .orElseThrow();

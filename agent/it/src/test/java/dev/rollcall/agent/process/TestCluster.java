@@ -88,12 +88,23 @@ public final class TestCluster implements AutoCloseable {
         return ports;
     }
 
-    /** Starts all agents and waits until each serves linearizable reads. */
+    /** Starts all agents and waits until each serves linearizable reads and lists all voters by name. */
     public void start() {
         agents.forEach(AgentProcess::start);
         for (int i = 0; i < agents.size(); i++) {
             awaitReady(i);
         }
+        for (int i = 0; i < VOTERS; i++) {
+            awaitNames(i);
+        }
+    }
+
+    /** A ready member may not have applied the names of the others yet, and in older releases not even its own. */
+    private void awaitNames(int i) {
+        Await.until(agents.get(i) + " lists all voters by name", () -> {
+            String members = get(i, "/v1/members").body();
+            return agents.subList(0, VOTERS).stream().allMatch(voter -> members.contains("\"name\":\"" + voter + '"'));
+        });
     }
 
     /** Agent {@code i}: 0 to 2 are voters, 3 is the client agent. */
