@@ -106,7 +106,7 @@ public final class ServerSelection {
                     ? Math.max(1, servers.get(i).weight())
                     : 0;
         }
-        long[] preferred = ZonePreference.apply(zone, zones, weights);
+        long[] preferred = TrafficShares.of(zone, zones, weights);
         return new Available(version, preferred, new WeightedRotation(preferred));
     }
 
