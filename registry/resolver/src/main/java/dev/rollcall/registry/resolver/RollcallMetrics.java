@@ -48,40 +48,31 @@ public final class RollcallMetrics implements MeterBinder {
     /** Registers the meters of one service. */
     private record FeedMeters(MeterRegistry registry, ServiceFeed feed) {
         List<Meter> register() {
-            ServiceTraffic traffic = feed.traffic();
+            ServiceTraffic traffic = feed.traffic;
             return List.of(
-                    gauge(
-                            "endpoints",
-                            "Endpoints, including ejected ones",
-                            f -> f.status().endpoints()),
-                    gauge(
-                            "endpoints.ejected",
-                            "Endpoints that get no requests after failures",
-                            f -> f.status().ejected()),
-                    gauge(
-                            "list.cached",
-                            "1 while the list is one from the cache",
-                            f -> f.status().cached() ? 1 : 0),
+                    gauge("endpoints", "Endpoints, including ejected ones", ServiceStatus::endpoints),
+                    gauge("endpoints.ejected", "Endpoints that get no requests after failures", ServiceStatus::ejected),
+                    gauge("list.cached", "1 while the list is one from the cache", now -> now.cached() ? 1 : 0),
                     gauge(
                             "list.age.seconds",
                             "Time for which no agent has updated the list",
-                            f -> f.status().ageMs() / 1_000.0),
+                            now -> now.ageMs() / 1_000.0),
                     counter("ejections", Tags.empty(), f -> traffic.health.ejections()),
                     counter("requests", Tags.of("outcome", "responded"), f -> traffic.responded.sum()),
                     counter("requests", Tags.of("outcome", "interrupted"), f -> traffic.interrupted.sum()),
                     counter("requests", Tags.of("outcome", "unreachable"), f -> traffic.unreachable.sum()));
         }
 
-        private Meter gauge(String name, String description, ToDoubleFunction<ServiceFeed> value) {
-            return Gauge.builder("rollcall.resolver." + name, feed, value)
+        private Meter gauge(String name, String description, ToDoubleFunction<ServiceStatus> value) {
+            return Gauge.builder("rollcall.resolver." + name, feed, f -> value.applyAsDouble(f.status()))
                     .description(description)
-                    .tag("service", feed.service())
+                    .tag("service", feed.service)
                     .register(registry);
         }
 
         private Meter counter(String name, Tags tags, ToDoubleFunction<ServiceFeed> value) {
             return FunctionCounter.builder("rollcall.resolver." + name, feed, value)
-                    .tags(tags.and("service", feed.service()))
+                    .tags(tags.and("service", feed.service))
                     .register(registry);
         }
     }

@@ -73,8 +73,8 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
         this.link = new AgentConnection(
                 vertx,
                 options,
-                connection -> feeds.values().forEach(feed -> feed.open(connection)),
-                () -> feeds.values().forEach(ServiceFeed::disconnected));
+                connection -> feeds.values().forEach(feed -> feed.stream.open(connection)),
+                () -> feeds.values().forEach(feed -> feed.stream.disconnected()));
     }
 
     /**
@@ -116,7 +116,7 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
         ServiceFeed feed = feeds.get(TargetText.key(service.name()));
         SocketAddress remote = response.request().connection().remoteAddress();
         if (feed != null && remote != null) {
-            feed.traffic().returned(remote, response.statusCode(), System.nanoTime());
+            feed.traffic.returned(remote, response.statusCode(), System.nanoTime());
         }
     }
 
@@ -167,7 +167,7 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
         if (cache != null) {
             repeatUntilClosed(
                     cache.touchPeriodMs(),
-                    () -> cache.touch(feeds.values().stream().map(ServiceFeed::list)));
+                    () -> cache.touch(feeds.values().stream().map(feed -> feed.list)));
         }
         long shortestMs = Math.min(
                 options.silenceTimeout().toMillis(), options.firstListTimeout().toMillis());
@@ -186,13 +186,13 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
 
     private ServiceTraffic traffic(String service) {
         ServiceFeed feed = feeds.get(TargetText.key(service));
-        return feed != null ? feed.traffic() : new ServiceTraffic(options.ejection());
+        return feed != null ? feed.traffic : new ServiceTraffic(options.ejection());
     }
 
     private void dropSilentConnection() {
         HttpClientConnection connection = link.connection();
         long now = System.nanoTime();
-        if (connection != null && feeds.values().stream().anyMatch(feed -> feed.isSilent(now))) {
+        if (connection != null && feeds.values().stream().anyMatch(feed -> feed.stream.isSilent(now))) {
             link.disconnect(connection, "no data received within the timeout");
         }
     }
@@ -226,14 +226,14 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
      */
     private void evictUnusedFeed(String wanted) {
         ServiceFeed unused = feeds.values().stream()
-                .filter(feed -> feed.isEmpty() || TargetText.maySelect(feed.service()))
+                .filter(feed -> feed.isEmpty() || TargetText.maySelect(feed.service))
                 .min(Comparator.comparing(ServiceFeed::isEmpty)
                         .reversed()
                         .thenComparingLong(ServiceFeed::lastUsedNanos))
                 .orElseThrow(() -> new NoEndpointsException(
                         wanted,
                         "cannot follow " + wanted + ": already following " + options.maxServices() + " services"));
-        feeds.remove(unused.service());
+        feeds.remove(unused.service);
         context.runOnContext(v -> unused.close(true));
     }
 }

@@ -19,14 +19,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <E> type that Vert.x builds from a list: the servers and the state of the load balancer
  */
-final class ServiceEndpointResolver<E>
+record ServiceEndpointResolver<E>(Function<String, ServiceFeed> feeds)
         implements EndpointResolver<ServiceAddress, ServiceEndpoint, ServiceEndpointResolver.Balanced<E>, E> {
-
-    private final Function<String, ServiceFeed> feeds;
-
-    ServiceEndpointResolver(Function<String, ServiceFeed> feeds) {
-        this.feeds = feeds;
-    }
 
     @Override
     public @Nullable ServiceAddress tryCast(Address address) {
@@ -97,7 +91,7 @@ final class ServiceEndpointResolver<E>
         private synchronized E rebuild() {
             List<ServiceEndpoint> source = Objects.requireNonNull(feed.endpoints());
             if (source.isEmpty()) {
-                throw new NoEndpointsException(feed.service(), "service " + feed.service() + " has no endpoints");
+                throw new NoEndpointsException(feed.service, "service " + feed.service + " has no endpoints");
             }
             Built<E> latest = built;
             if (latest == null || latest.source != source) {

@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
  * <p>The list may be read from any thread; changes are confined to the resolver's context.
  */
 final class ServiceFeed {
+    final String service;
+    final FollowedList list;
+    final ServiceStream stream;
+    final ServiceTraffic traffic;
 
-    private final String service;
     private final Vertx vertx;
     private final RollcallOptions options;
-    private final FollowedList list;
     private final List<Listener> listeners;
-    private final ServiceStream stream;
-    private final ServiceTraffic traffic;
 
     private final Set<Promise<List<ServiceEndpoint>>> waiting = ConcurrentHashMap.newKeySet();
 
@@ -61,21 +61,9 @@ final class ServiceFeed {
     /** Opens the stream if there is a connection, and reads the cache. */
     void start(@Nullable HttpClientConnection connection) {
         if (connection != null) {
-            open(connection);
+            stream.open(connection);
         }
         list.start();
-    }
-
-    FollowedList list() {
-        return list;
-    }
-
-    String service() {
-        return service;
-    }
-
-    ServiceTraffic traffic() {
-        return traffic;
     }
 
     /** Returns the current list, which is the same object until the content changes; null before the first list. */
@@ -97,12 +85,11 @@ final class ServiceFeed {
         lastUsedNanos = System.nanoTime();
         Promise<List<ServiceEndpoint>> promise = Promise.promise();
         waiting.add(promise);
+        long timeoutMs = options.firstListTimeout().toMillis();
         long timer = vertx.setTimer(
-                options.firstListTimeout().toMillis(),
+                timeoutMs,
                 id -> promise.tryFail(new NoEndpointsException(
-                        service,
-                        "no agent sent the endpoints of " + service + " within "
-                                + options.firstListTimeout().toMillis() + " ms")));
+                        service, "no agent sent the endpoints of " + service + " within " + timeoutMs + " ms")));
         // Read after the promise is registered, so that a list that arrives in between is not missed.
         List<ServiceEndpoint> known = current;
         if (known != null) {
@@ -128,21 +115,6 @@ final class ServiceFeed {
 
     boolean isClosed() {
         return closed;
-    }
-
-    /** Opens the stream on a connection if it is not open. */
-    void open(HttpClientConnection connection) {
-        stream.open(connection);
-    }
-
-    /** Called when the connection is closed, and the stream with it. */
-    void disconnected() {
-        stream.disconnected();
-    }
-
-    /** Whether the stream has exceeded a timeout. */
-    boolean isSilent(long nowNanos) {
-        return stream.isSilent(nowNanos);
     }
 
     /** Closes the stream and fails pending requests. */

@@ -27,10 +27,6 @@ final class ServiceTraffic {
         this.health = new ServiceHealth(policy);
     }
 
-    List<ServiceEndpoint> endpoints() {
-        return endpoints;
-    }
-
     /** Forgets the endpoints that are not in the new list. */
     void replace(List<ServiceEndpoint> list) {
         endpoints = list;
