@@ -37,6 +37,12 @@ public final class EventLoopExecutor implements EventLoop {
         return scheduler.nanoTime();
     }
 
+    /** Returns the monotonic time in milliseconds. Thread-safe. */
+    @API(status = API.Status.INTERNAL)
+    public long monotonicMs() {
+        return nanoTime() / 1_000_000;
+    }
+
     /** Returns the wall-clock time in milliseconds since 1970. Thread-safe. */
     public long currentTimeMillis() {
         return scheduler.currentTimeMillis();

@@ -27,8 +27,7 @@ final class DeliberateDeletions {
 
     private final EventLoopExecutor loop;
     private final KeyValue store;
-    private final MassLossProtection protection;
-    private final Runnable onFound;
+    private final HeldServices.Table table;
     /** Newest first. */
     private final Deque<Deletion> waiting = new ArrayDeque<>();
 
@@ -36,17 +35,15 @@ final class DeliberateDeletions {
 
     private record Deletion(Pair event, Loss loss) {}
 
-    /** @param onFound runs when a loss was removed from the protection */
-    DeliberateDeletions(EventLoopExecutor loop, KeyValue store, MassLossProtection protection, Runnable onFound) {
-        this.loop = loop;
-        this.store = store;
-        this.protection = protection;
-        this.onFound = onFound;
+    DeliberateDeletions(HeldServices.Table table) {
+        this.table = table;
+        this.loop = table.loop();
+        this.store = table.store();
     }
 
     /** Examines changes that the table has applied. Agents delete one record at a time; the deletion of a prefix stays a loss. */
     void applied(List<Change> changes) {
-        if (protection.isIdle()) {
+        if (table.protection().isIdle()) {
             waiting.clear();
             return;
         }
@@ -71,7 +68,7 @@ final class DeliberateDeletions {
 
     private @Nullable Loss lossAt(Pair event) {
         InstanceName name = InstanceName.of(event.key());
-        return name == null ? null : protection.find(name.service(), name.id());
+        return name == null ? null : table.protection().find(name.service(), name.id());
     }
 
     private void askNext() {
@@ -90,8 +87,8 @@ final class DeliberateDeletions {
                 .otherwise(false)
                 .onSuccess(deliberate -> {
                     if (deliberate) {
-                        protection.dismiss(next.loss());
-                        onFound.run();
+                        table.protection().dismiss(next.loss());
+                        table.events().protectionChanged();
                         loop.run(this::askNext);
                     } else {
                         loop.after(PAUSE_MS + store.spreadMs(), this::askNext);

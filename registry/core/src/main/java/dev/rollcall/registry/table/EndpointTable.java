@@ -1,6 +1,5 @@
 package dev.rollcall.registry.table;
 
-import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
@@ -16,7 +15,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -99,17 +97,17 @@ public final class EndpointTable implements Lookup {
         this.loop = loop;
         this.store = store;
         this.protection = new MassLossProtection(newProbes == null ? 0 : MassLossProtection.MAX_LOSSES);
-        this.model = new TableModel(protection, this::nowMs);
-        this.probes = newProbes == null ? null : new SuspectProbes(loop, newProbes, probeIntervalMs, new Suspects());
+        this.model = new TableModel(protection, loop::monotonicMs);
         this.topics = new UpdateNotifier(loop, this::heldView);
         this.uses = new ClientUses(loop.currentTimeMillis());
-        this.parts = new HeldServices.Table(loop, store, model, new Events());
+        this.parts = new HeldServices.Table(loop, store, model, protection, new Events());
+        this.probes = newProbes == null
+                ? null
+                : new SuspectProbes(parts, newProbes, probeIntervalMs, this::isUsed, this::isOutdated);
         this.scope = new TableScope(parts, topics, null);
         this.omissions = new OmissionWatch(loop, model, () -> scope.relist());
-        model.onApplied(
-                new DeliberateDeletions(loop, store, protection, () -> publish(model.applyProtection(), false))
-                        ::applied);
-        this.takenAddresses = new TakenAddresses(parts, protection, () -> publish(model.applyProtection(), false));
+        model.onApplied(new DeliberateDeletions(parts)::applied);
+        this.takenAddresses = new TakenAddresses(parts);
     }
 
     private @Nullable ServiceView heldView(String topic) {
@@ -437,7 +435,8 @@ public final class EndpointTable implements Lookup {
                         if (snapshot().holdsAll()) {
                             return awaitRevision(revision, CONFIRM_TIMEOUT_MS);
                         }
-                        parts.events().lossesConfirmed(service);
+                        protection.confirmed(service);
+                        parts.events().protectionChanged();
                         return Future.succeededFuture();
                     })
                     .map(view.suspects());
@@ -455,7 +454,7 @@ public final class EndpointTable implements Lookup {
             if (!lost.isEmpty()
                     && snapshot().holds(service)
                     && snapshot().service(service).endpoints().isEmpty()) {
-                long nowMs = nowMs();
+                long nowMs = loop.monotonicMs();
                 Set<String> returned = snapshot().service(service).instances().stream()
                         .filter(stored -> stored.status() != Status.STARTING)
                         .map(Instance::id)
@@ -466,7 +465,7 @@ public final class EndpointTable implements Lookup {
                     }
                 });
                 protection.decide(service, 0, nowMs - Collections.min(lost.values()));
-                publish(model.applyProtection(), false);
+                parts.events().protectionChanged();
                 followLosses();
             }
         });
@@ -483,38 +482,15 @@ public final class EndpointTable implements Lookup {
             expiryScheduled = true;
             loop.after(EXPIRY_CHECK_MS, () -> {
                 expiryScheduled = false;
-                protection.expire(nowMs());
-                publish(model.applyProtection(), false);
+                protection.expire(loop.monotonicMs());
+                parts.events().protectionChanged();
                 followLosses();
             });
         }
     }
 
-    private long nowMs() {
-        return TimeUnit.NANOSECONDS.toMillis(loop.nanoTime());
-    }
-
-    private final class Suspects implements SuspectProbes.Suspects {
-        @Override
-        public boolean isSuspect(Instance instance) {
-            return protection.isSuspect(instance);
-        }
-
-        @Override
-        public boolean isUsed(String service) {
-            return topics.hasSubscribers(service) || model.isLookedUp(service);
-        }
-
-        @Override
-        public boolean isConnected() {
-            return !isOutdated();
-        }
-
-        @Override
-        public void probed(Instance suspect, Outcome outcome) {
-            protection.probed(suspect, outcome);
-            publish(model.applyProtection(), false);
-        }
+    private boolean isUsed(String service) {
+        return topics.hasSubscribers(service) || model.isLookedUp(service);
     }
 
     private void publish(Set<String> services, boolean reset) {
@@ -544,8 +520,7 @@ public final class EndpointTable implements Lookup {
         }
 
         @Override
-        public void lossesConfirmed(String service) {
-            protection.confirmed(service);
+        public void protectionChanged() {
             publish(model.applyProtection(), false);
         }
     }

@@ -69,7 +69,7 @@ final class FirstLookups {
     /** Whether the store is known to have no instance of a service. */
     boolean isAbsent(String service) {
         boolean absent = watch != null && watch.lacks(service) && !held.isOutdated(loop.nanoTime());
-        watchUsedMs = absent ? nowMs() : watchUsedMs;
+        watchUsedMs = absent ? loop.monotonicMs() : watchUsedMs;
         return absent;
     }
 
@@ -85,7 +85,7 @@ final class FirstLookups {
         if (watch == null || watch.isClosed()) {
             watch = new RegistryWatch(loop, table.store(), onChange);
         }
-        watchUsedMs = nowMs();
+        watchUsedMs = loop.monotonicMs();
         return watch;
     }
 
@@ -94,7 +94,7 @@ final class FirstLookups {
     }
 
     void closeUnusedWatch() {
-        if (nowMs() - watchUsedMs > HeldServices.UNUSED_MS) {
+        if (loop.monotonicMs() - watchUsedMs > HeldServices.UNUSED_MS) {
             close();
         }
     }
@@ -112,7 +112,7 @@ final class FirstLookups {
 
     private void next() {
         while (lists < MAX_LISTS && !readingNames && !waiting.isEmpty()) {
-            if (missesUntilMs > nowMs() + MAX_MISSES * 1_000L && !watch().hasNames()) {
+            if (missesUntilMs > loop.monotonicMs() + MAX_MISSES * 1_000L && !watch().hasNames()) {
                 readNames();
                 return;
             }
@@ -136,7 +136,8 @@ final class FirstLookups {
         lists--;
         TableSnapshot snapshot = table.model().snapshot();
         if (snapshot.holds(service) && snapshot.view(service).instances().isEmpty()) {
-            missesUntilMs = Math.min(Math.max(missesUntilMs, nowMs()) + 1_000, nowMs() + 2_000L * MAX_MISSES);
+            missesUntilMs = Math.min(
+                    Math.max(missesUntilMs, loop.monotonicMs()) + 1_000, loop.monotonicMs() + 2_000L * MAX_MISSES);
         }
         next();
     }
@@ -153,9 +154,5 @@ final class FirstLookups {
                 waiting.remove().known().tryFail(new Lookup.NotLoadedException("the services", read.cause()));
             }
         });
-    }
-
-    private long nowMs() {
-        return loop.nanoTime() / 1_000_000;
     }
 }

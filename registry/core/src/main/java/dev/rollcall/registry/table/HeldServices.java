@@ -56,8 +56,9 @@ final class HeldServices implements Currency {
     private long generation;
     private boolean closed;
 
-    /** What the feeds of a table share. */
-    record Table(EventLoopExecutor loop, KeyValue store, TableModel model, Events events) {}
+    /** What the parts of a table share. */
+    record Table(
+            EventLoopExecutor loop, KeyValue store, TableModel model, MassLossProtection protection, Events events) {}
 
     /** Receives what has happened to a table. */
     interface Events {
@@ -67,8 +68,8 @@ final class HeldServices implements Currency {
         /** The first list has arrived, or the store is back. */
         void loaded();
 
-        /** An operator has confirmed that the lost instances of a service are gone. */
-        void lossesConfirmed(String service);
+        /** The protection has changed without an event of the store. */
+        void protectionChanged();
     }
 
     /** @param isNeeded whether a service is held without lookups */
@@ -102,7 +103,7 @@ final class HeldServices implements Currency {
     Future<Void> follow(String name, boolean lasting) {
         Held held = services.get(name);
         if (held == null) {
-            uses.advance(nowMs());
+            uses.advance(loop.monotonicMs());
             uses.touch(name);
             held = new Held(name, lasting);
             services.put(name, held);
@@ -140,7 +141,7 @@ final class HeldServices implements Currency {
     void relistIncomplete() {
         services.values().stream()
                 .filter(held -> model.snapshot().isIncomplete(held.name))
-                .forEach(held -> held.feed.relist());
+                .forEach(held -> held.feed.mirror.relist());
     }
 
     /** Stops following. The model keeps the services. */
@@ -169,7 +170,7 @@ final class HeldServices implements Currency {
 
     private void tick() {
         timer = loop.after(PROBE_INTERVAL_MS, this::tick);
-        long nowMs = nowMs();
+        long nowMs = loop.monotonicMs();
         uses.advance(nowMs);
         // A service that is dropped during an outage could not be loaded again.
         boolean outdated = isOutdated(loop.nanoTime());
@@ -204,7 +205,7 @@ final class HeldServices implements Currency {
 
     private void audit(boolean outdated) {
         for (Held held : services.values()) {
-            if ((!held.name.equals(NONE) || services.size() == 1 || outdated) && held.feed.audit()) {
+            if ((!held.name.equals(NONE) || services.size() == 1 || outdated) && held.feed.mirror.audit()) {
                 auditNanos = loop.nanoTime();
                 audited = held;
                 services.remove(held.name);
@@ -283,10 +284,6 @@ final class HeldServices implements Currency {
         }
     }
 
-    private long nowMs() {
-        return loop.nanoTime() / 1_000_000;
-    }
-
     private final class Held implements TableFeed.Sink {
         private final String name;
         private final boolean lasting;
@@ -301,7 +298,8 @@ final class HeldServices implements Currency {
             this.lasting = lasting;
             boolean known = name.equals(NONE) || model.snapshot().holds(name);
             Currency earlier = known ? currency : new Fixed(false, loop.nanoTime(), null);
-            this.feed = new TableFeed(loop, table.store(), model, name, earlier, this).retryingIn(retries);
+            this.feed = new TableFeed(table, name, earlier, this);
+            feed.mirror.retryingIn(retries);
         }
 
         boolean isDroppable() {
@@ -342,7 +340,8 @@ final class HeldServices implements Currency {
             KeyMirror.Listener<Change> listener = (revision, keys) -> {
                 if (keys.stream().anyMatch(key -> !key.deleted() && key.pair().modRevision() > lostAt)) {
                     endConfirmation();
-                    table.events().lossesConfirmed(name);
+                    table.protection().confirmed(name);
+                    table.events().protectionChanged();
                 }
             };
             StoreSource key = StoreSource.ofKeys(table.store(), List.of(InstanceRecord.INSTANCES + name));
@@ -367,7 +366,7 @@ final class HeldServices implements Currency {
         }
 
         private void extend(long askedNanos) {
-            feed.extend(askedNanos);
+            feed.mirror.extend(askedNanos);
             if (!model.snapshot().view(name).isProtected()) {
                 endConfirmation();
             }

@@ -159,7 +159,7 @@ final class MassLossProtection {
      * @param endpoints number of its endpoints that are still in the store
      */
     void decide(String service, int endpoints, long nowMs) {
-        expire(service, nowMs);
+        removeIf(service, loss -> loss.untilMs <= nowMs);
         ServiceLosses lost = services.get(service);
         if (lost == null || lost.byId.size() <= endpoints || lost.byId.size() + endpoints < MIN_ENDPOINTS) {
             return;
@@ -271,10 +271,7 @@ final class MassLossProtection {
 
     /** An operator has confirmed that the instances lost so far are gone. */
     void confirmed(String service) {
-        ServiceLosses lost = services.get(service);
-        if (lost != null) {
-            List.copyOf(lost.byId.values()).forEach(loss -> remove(loss, false));
-        }
+        removeIf(service, loss -> true);
     }
 
     /** The table no longer holds a service. */
@@ -286,7 +283,7 @@ final class MassLossProtection {
     /** Removes suspects and forgets losses whose time is over, and logs new protections. */
     void expire(long nowMs) {
         for (String service : List.copyOf(services.keySet())) {
-            expire(service, nowMs);
+            removeIf(service, loss -> loss.untilMs <= nowMs);
             ServiceLosses lost = services.get(service);
             if (lost != null) {
                 lost.logBegin(nowMs);
@@ -294,20 +291,16 @@ final class MassLossProtection {
         }
     }
 
-    private void expire(String service, long nowMs) {
+    private void removeIf(String service, Predicate<Loss> isOver) {
         ServiceLosses lost = services.get(service);
         if (lost != null) {
-            List<Loss> expired = lost.byId.values().stream()
-                    .filter(loss -> loss.untilMs <= nowMs)
-                    .toList();
-            expired.forEach(loss -> remove(loss, false));
+            lost.byId.values().stream().filter(isOver).toList().forEach(loss -> remove(loss, false));
         }
     }
 
     @SuppressWarnings("ReferenceEquality") // another object is a later loss of the same instance
     private @Nullable Loss lossOf(Instance suspect) {
-        ServiceLosses lost = services.get(suspect.service());
-        Loss loss = lost == null ? null : lost.byId.get(suspect.id());
+        Loss loss = find(suspect.service(), suspect.id());
         return loss != null && loss.suspect && loss.instance == suspect ? loss : null;
     }
 

@@ -8,15 +8,9 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** When the services of a table were last looked up. Its clock is advanced in steps, so that a lookup seldom writes. */
 final class ServiceUses {
-    private static final int MAX_SERVICES = 10_000;
-
     private final Map<String, Long> lastUse = new ConcurrentHashMap<>();
     private final int maxServices;
     private volatile long nowMs = Long.MIN_VALUE;
-
-    ServiceUses() {
-        this(MAX_SERVICES);
-    }
 
     ServiceUses(int maxServices) {
         this.maxServices = maxServices;

@@ -1,7 +1,6 @@
 package dev.rollcall.registry.table;
 
 import dev.rollcall.registry.check.CheckResult.Outcome;
-import dev.rollcall.registry.check.Probe;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.CheckDefinition;
@@ -9,8 +8,9 @@ import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.Instance;
 import java.util.Comparator;
 import java.util.PriorityQueue;
-import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,10 +23,12 @@ final class SuspectProbes {
     static final long INTERVAL_MS = 5_000;
     private static final long TICK_MS = 100;
 
+    private final HeldServices.Table table;
     private final EventLoopExecutor loop;
     private final Function<EventLoopExecutor, Probes> newProbes;
     private final long intervalMs;
-    private final Suspects suspects;
+    private final Predicate<String> isUsed;
+    private final BooleanSupplier isOutdated;
     private final PriorityQueue<Target> queue = new PriorityQueue<>(Comparator.comparingLong(Target::dueMs));
     private @Nullable Probes probes;
     private int running;
@@ -35,25 +37,22 @@ final class SuspectProbes {
 
     private record Target(Instance instance, long dueMs) {}
 
-    /** The table that contains the suspects. */
-    interface Suspects {
-        boolean isSuspect(Instance instance);
-
-        /** Whether clients of this agent use a service. */
-        boolean isUsed(String service);
-
-        /** Whether this agent is connected to the store. Otherwise a failed probe may be its own failure. */
-        boolean isConnected();
-
-        void probed(Instance suspect, Outcome outcome);
-    }
-
+    /**
+     * @param isUsed whether clients of this agent use a service
+     * @param isOutdated whether this agent has lost the store, so that a failed probe may be its own failure
+     */
     SuspectProbes(
-            EventLoopExecutor loop, Function<EventLoopExecutor, Probes> newProbes, long intervalMs, Suspects suspects) {
-        this.loop = loop;
+            HeldServices.Table table,
+            Function<EventLoopExecutor, Probes> newProbes,
+            long intervalMs,
+            Predicate<String> isUsed,
+            BooleanSupplier isOutdated) {
+        this.table = table;
+        this.loop = table.loop();
         this.newProbes = newProbes;
         this.intervalMs = intervalMs;
-        this.suspects = suspects;
+        this.isUsed = isUsed;
+        this.isOutdated = isOutdated;
     }
 
     /** Adds a suspect. One without a port cannot be probed, and so remains a suspect. */
@@ -61,7 +60,7 @@ final class SuspectProbes {
         if (suspect.port() == 0) {
             return;
         }
-        queue.add(new Target(suspect, nowMs() + loop.random().nextLong(intervalMs)));
+        queue.add(new Target(suspect, loop.monotonicMs() + loop.random().nextLong(intervalMs)));
         tickLater();
     }
 
@@ -85,13 +84,13 @@ final class SuspectProbes {
     }
 
     private void startDueProbes() {
-        long nowMs = nowMs();
+        long nowMs = loop.monotonicMs();
         while (running < MAX_RUNNING && !queue.isEmpty() && queue.element().dueMs() <= nowMs) {
             Instance suspect = queue.remove().instance();
-            if (!suspects.isSuspect(suspect)) {
+            if (!table.protection().isSuspect(suspect)) {
                 continue;
             }
-            if (suspects.isUsed(suspect.service())) {
+            if (isUsed.test(suspect.service())) {
                 probe(suspect);
             } else {
                 queue.add(next(suspect));
@@ -101,33 +100,25 @@ final class SuspectProbes {
 
     private void probe(Instance suspect) {
         running++;
-        probe(new HostPort(suspect.address(), suspect.port())).run().onSuccess(result -> {
+        if (probes == null) {
+            probes = newProbes.apply(loop);
+        }
+        HostPort target = new HostPort(suspect.address(), suspect.port());
+        probes.of(CheckDefinition.tcp(target.toString()).build()).run().onSuccess(result -> {
             running--;
             if (closed) {
                 return;
             }
-            boolean unreachable = result.outcome() == Outcome.FAIL;
-            suspects.probed(suspect, unreachable && !suspects.isConnected() ? Outcome.INCONCLUSIVE : result.outcome());
+            boolean doubtful = result.outcome() == Outcome.FAIL && isOutdated.getAsBoolean();
+            table.protection().probed(suspect, doubtful ? Outcome.INCONCLUSIVE : result.outcome());
+            table.events().protectionChanged();
             queue.add(next(suspect));
             tickLater();
         });
     }
 
-    private Probe probe(HostPort target) {
-        Probes open = probes;
-        if (open == null) {
-            open = newProbes.apply(loop);
-            probes = open;
-        }
-        return open.of(CheckDefinition.tcp(target.toString()).build());
-    }
-
-    private long nowMs() {
-        return TimeUnit.NANOSECONDS.toMillis(loop.nanoTime());
-    }
-
     private Target next(Instance suspect) {
         long jitterMs = loop.random().nextLong(intervalMs / 5);
-        return new Target(suspect, nowMs() + intervalMs - jitterMs);
+        return new Target(suspect, loop.monotonicMs() + intervalMs - jitterMs);
     }
 }

@@ -2,7 +2,6 @@ package dev.rollcall.registry.table;
 
 import dev.rollcall.net.store.HistoryLostException;
 import dev.rollcall.net.store.KeyMirror;
-import dev.rollcall.net.store.RetryQueue;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -30,11 +29,12 @@ final class TableFeed implements Currency {
 
     private static final long STALE_LIST_INTERVAL_MS = 5_000;
 
+    final KeyMirror<Change> mirror;
+
     private final EventLoopExecutor loop;
     private final KeyValue store;
     private final TableModel model;
     private final Sink sink;
-    private final KeyMirror<Change> mirror;
     private final @Nullable String service;
     private final String prefix;
     /** Whether the model had confirmed content before this feed. */
@@ -80,16 +80,10 @@ final class TableFeed implements Currency {
      * @param service null for all
      * @param earlier how current the content is that the model has of it
      */
-    TableFeed(
-            EventLoopExecutor loop,
-            KeyValue store,
-            TableModel model,
-            @Nullable String service,
-            Currency earlier,
-            Sink sink) {
-        this.loop = loop;
-        this.store = store;
-        this.model = model;
+    TableFeed(HeldServices.Table table, @Nullable String service, Currency earlier, Sink sink) {
+        this.loop = table.loop();
+        this.store = table.store();
+        this.model = table.model();
         this.service = service;
         this.sink = sink;
         this.prefix = InstanceRecord.INSTANCES + (service == null ? "" : service + "/");
@@ -117,12 +111,6 @@ final class TableFeed implements Currency {
         return mirror.failure();
     }
 
-    /** See {@link KeyMirror#retryingIn}. */
-    TableFeed retryingIn(RetryQueue queue) {
-        mirror.retryingIn(queue);
-        return this;
-    }
-
     /** Returns the revision of the last list or change; 0 before the first list. */
     long revision() {
         return revision;
@@ -134,21 +122,6 @@ final class TableFeed implements Currency {
         if (mayBeStale && !continued) {
             loop.after(STALE_LIST_DELAY_MS, this::listStale);
         }
-    }
-
-    /** Lists the instances again, unless a list is being read. */
-    void relist() {
-        mirror.relist();
-    }
-
-    /** See {@link KeyMirror#audit}. */
-    boolean audit() {
-        return mirror.audit();
-    }
-
-    /** See {@link KeyMirror#extend}. */
-    void extend(long askedNanos) {
-        mirror.extend(askedNanos);
     }
 
     void close() {

@@ -39,6 +39,7 @@ final class TableScope {
     /** Each change of the registry can make a subscriber read all of it. */
     private static final long ALL_CHANGED_MS = 1_000;
 
+    private static final int MAX_USED_SERVICES = 10_000;
     private static final long NOT_COUNTED = -1;
 
     private final HeldServices.Table table;
@@ -46,7 +47,7 @@ final class TableScope {
     private final TableModel model;
     private final UpdateNotifier topics;
     private final @Nullable OnDemand options;
-    private final ServiceUses uses = new ServiceUses();
+    private final ServiceUses uses = new ServiceUses(MAX_USED_SERVICES);
     private final SavedNames saved;
     /** Topics whose service is being loaded. */
     private final Set<String> loading = new HashSet<>();
@@ -84,9 +85,9 @@ final class TableScope {
         this.saved = new SavedNames(loop, options == null ? null : options.savedNames());
         this.countRetries = new Backoff(50, 3_000, loop.random());
         this.currency = new Currency.Fixed(false, loop.nanoTime(), null);
-        this.nextCountMs = nowMs();
-        this.nextListMs = nowMs() - 2 * MAX_LIST_INTERVAL_MS;
-        uses.advance(nowMs());
+        this.nextCountMs = loop.monotonicMs();
+        this.nextListMs = loop.monotonicMs() - 2 * MAX_LIST_INTERVAL_MS;
+        uses.advance(loop.monotonicMs());
     }
 
     /** Thread-safe. */
@@ -144,11 +145,12 @@ final class TableScope {
     /** Needs no quorum. */
     private Future<Long> count() {
         KeyValue.Range instances = new KeyValue.Range(InstanceRecord.INSTANCES, InstancePages.END, 1, true, 0, true);
-        nextCountMs = nowMs() + CALL_TIMEOUT_MS;
+        nextCountMs = loop.monotonicMs() + CALL_TIMEOUT_MS;
         return loop.withTimeout(CALL_TIMEOUT_MS, table.store().sample(instances, 0))
                 .map(sample -> {
                     keys = sample.keys();
-                    nextCountMs = nowMs() + Math.max(MIN_COUNT_INTERVAL_MS, sample.keys() * COUNT_MS_PER_KEY);
+                    nextCountMs =
+                            loop.monotonicMs() + Math.max(MIN_COUNT_INTERVAL_MS, sample.keys() * COUNT_MS_PER_KEY);
                     return sample.keys();
                 });
     }
@@ -164,8 +166,8 @@ final class TableScope {
         loop.after(REVIEW_MS, this::review);
         Part current = part;
         if (current == null) {
-            uses.advance(nowMs());
-            uses.forgetBefore(nowMs() - HeldServices.UNUSED_MS);
+            uses.advance(loop.monotonicMs());
+            uses.forgetBefore(loop.monotonicMs() - HeldServices.UNUSED_MS);
             return;
         }
         if (!isOnDemand()) {
@@ -177,9 +179,9 @@ final class TableScope {
         if (topics.hasSubscribers(UpdateNotifier.ALL)) {
             subscribed(UpdateNotifier.ALL);
         }
-        if (options != null && !options.always() && nowMs() >= nextCountMs) {
+        if (options != null && !options.always() && loop.monotonicMs() >= nextCountMs) {
             count().onSuccess(counted -> {
-                boolean due = nowMs() >= nextListMs || counted < tooManyKeys - tooManyKeys / 8;
+                boolean due = loop.monotonicMs() >= nextListMs || counted < tooManyKeys - tooManyKeys / 8;
                 if (current.equals(part) && mayFit() && due && isCalm(current)) {
                     followAll();
                 }
@@ -196,7 +198,7 @@ final class TableScope {
         boolean again = part != null;
         closeFeeds();
         listed = Promise.promise();
-        TableFeed feed = new TableFeed(loop, table.store(), model, null, currency, new TableFeed.Sink() {
+        TableFeed feed = new TableFeed(table, null, currency, new TableFeed.Sink() {
             @Override
             public void replaced(Set<String> changed, boolean notifyAll) {
                 if (listed.tryComplete()) {
@@ -237,10 +239,10 @@ final class TableScope {
         if (model.snapshot().holdsAll()) {
             logPart();
         }
-        listIntervalMs = nowMs() - nextListMs > MAX_LIST_INTERVAL_MS
+        listIntervalMs = loop.monotonicMs() - nextListMs > MAX_LIST_INTERVAL_MS
                 ? MIN_COUNT_INTERVAL_MS
                 : Math.min(2 * listIntervalMs, MAX_LIST_INTERVAL_MS);
-        nextListMs = nowMs() + listIntervalMs;
+        nextListMs = loop.monotonicMs() + listIntervalMs;
         boolean once = !full && listIntervalMs == MIN_COUNT_INTERVAL_MS;
         followUsed();
         count().onSuccess(counted -> tooManyKeys = once ? counted + 1 : counted);
@@ -367,7 +369,7 @@ final class TableScope {
     /** Lists again what is incomplete. */
     void relist() {
         if (all != null) {
-            all.relist();
+            all.mirror.relist();
         } else if (part != null) {
             part.held().relistIncomplete();
         }
@@ -389,9 +391,5 @@ final class TableScope {
             current.lookups().close();
             current.held().close();
         }
-    }
-
-    private long nowMs() {
-        return loop.nanoTime() / 1_000_000;
     }
 }

@@ -1,6 +1,7 @@
 package dev.rollcall.registry.table;
 
 import dev.rollcall.net.store.KeyMirror;
+import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -22,8 +23,8 @@ final class TakenAddresses implements KeyMirror.Listener<Change>, KeyMirror.Load
     private static final long LIST_PAUSE_NANOS = 2_000_000_000L;
 
     private final HeldServices.Table table;
+    private final EventLoopExecutor loop;
     private final MassLossProtection protection;
-    private final Runnable onChange;
 
     private @Nullable KeyMirror<Change> mirror;
     /** The revision at which the suspects appeared that no list has covered yet; 0 if there are none. */
@@ -34,10 +35,10 @@ final class TakenAddresses implements KeyMirror.Listener<Change>, KeyMirror.Load
     private long listedNanos;
     private boolean listing;
 
-    TakenAddresses(HeldServices.Table table, MassLossProtection protection, Runnable onChange) {
+    TakenAddresses(HeldServices.Table table) {
         this.table = table;
-        this.protection = protection;
-        this.onChange = onChange;
+        this.loop = table.loop();
+        this.protection = table.protection();
     }
 
     /** Called after each change of the table, and each second while it has losses. */
@@ -50,7 +51,7 @@ final class TakenAddresses implements KeyMirror.Listener<Change>, KeyMirror.Load
         if (unlistedRevision == 0 && (newSuspects || mirror == null)) {
             unlistedRevision = snapshot.revision();
         }
-        boolean rested = !listing && table.loop().nanoTime() - listedNanos > LIST_PAUSE_NANOS;
+        boolean rested = !listing && loop.nanoTime() - listedNanos > LIST_PAUSE_NANOS;
         if (mirror == null || (unlistedRevision != 0 && rested)) {
             restart();
         }
@@ -60,12 +61,12 @@ final class TakenAddresses implements KeyMirror.Listener<Change>, KeyMirror.Load
         lossRevision = unlistedRevision;
         close();
         listing = table.store().spreadMs() == 0;
-        listedNanos = table.loop().nanoTime();
+        listedNanos = loop.nanoTime();
         remainingChanges = listing ? Long.MAX_VALUE : MAX_CHANGES_AMONG_MANY;
         StoreSource source = StoreSource.ofPrefix(table.store(), InstanceRecord.INSTANCES);
         mirror = listing
-                ? KeyMirror.ofRange(table.loop(), source, this, () -> this)
-                : KeyMirror.ofChanges(table.loop(), source, this, lossRevision);
+                ? KeyMirror.ofRange(loop, source, this, () -> this)
+                : KeyMirror.ofChanges(loop, source, this, lossRevision);
         mirror.start();
     }
 
@@ -80,13 +81,13 @@ final class TakenAddresses implements KeyMirror.Listener<Change>, KeyMirror.Load
     @Override
     public void add(List<Change> page) {
         page.stream().filter(change -> !change.deleted()).forEach(change -> compare(change.pair()));
-        onChange.run();
+        table.events().protectionChanged();
     }
 
     @Override
     public void complete(long revision) {
         listing = false;
-        listedNanos = table.loop().nanoTime();
+        listedNanos = loop.nanoTime();
     }
 
     @Override
@@ -105,17 +106,13 @@ final class TakenAddresses implements KeyMirror.Listener<Change>, KeyMirror.Load
         }
         String address = other.hostPort();
         boolean ofSameAgent = protection.addressTaken(
-                address, lost -> !lost.agent().id().equals(other.agent().id()), nowMs());
+                address, lost -> !lost.agent().id().equals(other.agent().id()), loop.monotonicMs());
         // An older record of the same agent has shared the port with the lost instance.
         if (ofSameAgent && pair.createRevision() > lossRevision) {
-            table.loop().after(RETURN_MS, () -> {
-                protection.addressTaken(address, lost -> !protection.isStored(lost), nowMs());
-                onChange.run();
+            loop.after(RETURN_MS, () -> {
+                protection.addressTaken(address, lost -> !protection.isStored(lost), loop.monotonicMs());
+                table.events().protectionChanged();
             });
         }
-    }
-
-    private long nowMs() {
-        return table.loop().nanoTime() / 1_000_000;
     }
 }
