@@ -9,7 +9,6 @@ import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.port.KeyValue.Delete;
-import dev.rollcall.registry.port.KeyValue.Get;
 import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Put;
@@ -33,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * this agent is still the recorder. So a batch whose response was lost is not written twice, and an agent that was
  * replaced as the recorder cannot write. Confined to its loop.
  */
-final class RecordingSession {
+final class RecordingSession implements KeyMirror.Listener<Change> {
     private static final long CALL_TIMEOUT_MS = 5_000;
     /** At most four transactions per second. */
     private static final long WRITE_INTERVAL_MS = 250;
@@ -87,24 +86,6 @@ final class RecordingSession {
     record Limits(int queue, long checkMs, int instances) {
         Limits(int queue, long checkMs) {
             this(queue, checkMs, HistoryMemory.MAX_ENTRIES);
-        }
-    }
-
-    /** A failure ends the session too, because a new session marks the changes that it records late. */
-    private final class Changes implements KeyMirror.Listener<Change> {
-        @Override
-        public void changed(long revision, List<Change> changes) {
-            apply(revision, changes);
-        }
-
-        @Override
-        public void lost(String reason) {
-            end(reason);
-        }
-
-        @Override
-        public void failed(Throwable cause) {
-            end(cause.toString());
         }
     }
 
@@ -164,8 +145,7 @@ final class RecordingSession {
             Position after = i < missed.size() - 1 ? position : new Position(loaded.revision(), 0, 0, instances.size());
             enqueue(missed.get(i), missed.get(i).revision(), after);
         }
-        mirror = KeyMirror.ofChanges(
-                loop, StoreSource.ofPrefix(store, Position.WATCHED), new Changes(), loaded.revision());
+        mirror = KeyMirror.ofChanges(loop, StoreSource.ofPrefix(store, Position.WATCHED), this, loaded.revision());
         mirror.start();
         loop.after(limits.checkMs(), this::check);
     }
@@ -222,7 +202,19 @@ final class RecordingSession {
         }
     }
 
-    private void apply(long revision, List<Change> changes) {
+    @Override
+    public void lost(String reason) {
+        end(reason);
+    }
+
+    /** A failure ends the session too, because a new session marks the changes that it records late. */
+    @Override
+    public void failed(Throwable cause) {
+        end(cause.toString());
+    }
+
+    @Override
+    public void changed(long revision, List<Change> changes) {
         int number = 0;
         Pending last = null;
         for (int i = 0; i < changes.size(); i++) {
@@ -404,12 +396,11 @@ final class RecordingSession {
         if (writing || !queue.isEmpty()) {
             return;
         }
-        loop.withTimeout(CALL_TIMEOUT_MS, store.txn(List.of(), List.of(new Get(Position.KEY)), List.of()))
-                .onSuccess(result -> {
-                    if (!closed && !writing && queue.isEmpty() && expected == positionRevision) {
-                        checked(result);
-                    }
-                });
+        new RangeReader(loop, store).get(Position.KEY).onSuccess(result -> {
+            if (!closed && !writing && queue.isEmpty() && expected == positionRevision) {
+                checked(result);
+            }
+        });
     }
 
     private void checked(TxnResult result) {

@@ -152,7 +152,8 @@ public final class Handover {
         }
         loop.after(TAKEOVER_POLL_MS, () -> {
             if (agentRecordWritten.getAsBoolean()
-                    && registrations.all().stream().noneMatch(one -> one.state() == RegistrationState.WAITING)) {
+                    && registrations.all().stream()
+                            .noneMatch(one -> one.reconciler().state() == RegistrationState.WAITING)) {
                 loop.withTimeout(CALL_TIMEOUT_MS, store.revoke(earlier.id())).onFailure(cause -> complete());
             } else {
                 complete();

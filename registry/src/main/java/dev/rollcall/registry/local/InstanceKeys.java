@@ -57,23 +57,20 @@ final class InstanceKeys {
 
         /** Returns a condition that is true if the key has not changed since the last read or watch event. */
         Compare unchanged() {
-            Pair current = pair;
-            return new Compare(key, current == null ? 0 : current.modRevision());
+            return new Compare(key, pair == null ? 0 : pair.modRevision());
         }
 
         /** Whether the key has this value and lease; a null value means that the key does not exist. */
         boolean holds(@Nullable String value, long lease) {
-            Pair current = pair;
-            if (value == null || current == null) {
-                return value == null && current == null;
+            if (value == null || pair == null) {
+                return value == null && pair == null;
             }
-            return current.value().equals(value) && current.lease() == lease;
+            return pair.value().equals(value) && pair.lease() == lease;
         }
 
         /** Whether the key is attached to this lease. */
         boolean isAttachedTo(long lease) {
-            Pair current = pair;
-            return current != null && current.lease() == lease;
+            return pair != null && pair.lease() == lease;
         }
 
         private void set(long revision, @Nullable Pair newPair) {

@@ -1,7 +1,6 @@
 package dev.rollcall.registry.local;
 
 import dev.rollcall.net.Backoff;
-import dev.rollcall.registry.check.CheckView;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckTags;
@@ -47,7 +46,7 @@ final class InstanceReconciler implements SharedLease.Holder {
 
     private final EventLoopExecutor loop;
     private final Registration.Shared shared;
-    private final Desired desired;
+    private final Registration desired;
     private final InstanceKeys keys;
     /** The last one has the desired TTL. The keys may be attached to the others until the next write. */
     private final List<SharedLease> leases = new ArrayList<>(1);
@@ -72,31 +71,6 @@ final class InstanceReconciler implements SharedLease.Holder {
     private boolean stepRunning;
     private boolean stepPending;
 
-    /** What the store should contain. */
-    interface Desired {
-        Goal goal();
-
-        /** Returns the instance as this agent would write it. */
-        Instance instance(AgentIdentity agent);
-
-        /** Another owner has the id. Returns whether the instance continues with another one. */
-        boolean giveWayTo(Instance other);
-
-        /** The store has this record of an earlier run of the agent, which may have ended with a {@link Handover}. */
-        void found(Instance earlier, boolean handedOver);
-
-        /** An external service has no record, which happens when it dies while the store is full. */
-        void foundDeleted();
-
-        List<CheckView> checks();
-
-        /** Changes the override, and completes when that is saved. */
-        Future<Void> override(OverrideChange change);
-
-        /** Since this revision, the store contains the instance, or no endpoint in place of a status without traffic. */
-        void applied(Instance instance, long revision);
-    }
-
     /** A further condition of a write is false. The keys are known, so only the back-off leads to another attempt. */
     private static final class SupersededException extends RuntimeException {
         SupersededException() {
@@ -114,7 +88,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         PRESENT
     }
 
-    InstanceReconciler(Registration.Shared shared, Desired desired) {
+    InstanceReconciler(Registration.Shared shared, Registration desired) {
         this.loop = shared.loop();
         this.backoff = new Backoff(50, 3_000, loop.random());
         this.shared = shared;
@@ -437,7 +411,8 @@ final class InstanceReconciler implements SharedLease.Holder {
 
     private Future<Void> accept(InstanceRequest request, Pair record) {
         long delayMs = shared.owner().drainDelayMs();
-        String accepted = asStored(request.accept(desired.checks(), delayMs).addTo(record.value()));
+        String accepted =
+                asStored(request.accept(desired.checks().views(), delayMs).addTo(record.value()));
         return txn(List.of(new Put(record.key(), accepted, record.lease())))
                 .recover(cause -> writeFailed(null, 0, cause).mapEmpty())
                 .map(result -> {

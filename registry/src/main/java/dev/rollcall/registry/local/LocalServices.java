@@ -317,7 +317,7 @@ public final class LocalServices {
     }
 
     private Future<Void> deregister(Registration registration, Drain reason) {
-        Future<?> drained = registration.isInStore()
+        Future<?> drained = registration.reconciler().isInStore()
                 ? writeDraining(List.of(registration), reason).otherwiseEmpty()
                 : Future.succeededFuture();
         Future<Void> gone = registrations.remove(registration, drained.compose(ignored -> registration.deregister()));
@@ -460,7 +460,7 @@ public final class LocalServices {
     public Future<Void> report(String service, String id, String checkId, Status status, String output) {
         return loop.call(() -> {
             Registration registration = registrations.require(service, id);
-            if (!registration.report(checkId, status, output)) {
+            if (!registration.checks().report(checkId, status, output)) {
                 throw UnknownServiceException.check(registration.definition(), checkId);
             }
             if (file != null) {
@@ -592,7 +592,7 @@ public final class LocalServices {
                 ? Future.join(handover.moveInstances(), saveOrWarn(true))
                 : drainAndWait(
                         registrations.all().stream()
-                                .filter(Registration::isInStore)
+                                .filter(one -> one.reconciler().isInStore())
                                 .toList(),
                         Drain.AGENT_STOPS);
     }

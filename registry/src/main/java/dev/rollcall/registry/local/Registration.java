@@ -2,7 +2,6 @@ package dev.rollcall.registry.local;
 
 import dev.rollcall.net.store.RetryQueue;
 import dev.rollcall.net.text.PlainText;
-import dev.rollcall.registry.check.CheckView;
 import dev.rollcall.registry.check.HealthChecks;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.check.ReportedStatus;
@@ -39,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * One local service. Its definition, health checks and {@link InstanceModes} determine the desired state of its instance, which {@link
  * InstanceReconciler} writes to the store. Confined to its loop.
  */
-final class Registration implements InstanceReconciler.Desired {
+final class Registration {
     private static final Logger LOG = LoggerFactory.getLogger(Registration.class);
 
     private final Shared shared;
@@ -227,18 +226,13 @@ final class Registration implements InstanceReconciler.Desired {
         return source == Source.CONFIGURATION;
     }
 
-    /** See {@link InstanceReconciler#isInStore}. */
-    boolean isInStore() {
-        return reconciler.isInStore();
+    InstanceReconciler reconciler() {
+        return reconciler;
     }
 
     /** Whether another agent has registered the same id. */
     boolean isInConflict() {
         return reconciler.isInConflict();
-    }
-
-    RegistrationState state() {
-        return reconciler.state();
     }
 
     LocalService view() {
@@ -279,7 +273,7 @@ final class Registration implements InstanceReconciler.Desired {
             stored.checks().stream()
                     .filter(check -> check.action().equals(ExternalService.FIXED_STATUS)
                             && check.initialStatus() != Status.STARTING)
-                    .forEach(check -> report(check.id(), check.initialStatus(), check.notes()));
+                    .forEach(check -> checks.report(check.id(), check.initialStatus(), check.notes()));
         });
     }
 
@@ -369,11 +363,6 @@ final class Registration implements InstanceReconciler.Desired {
         enter(State.RUNNING, State.WITHDRAWN);
     }
 
-    /** Sets the status that the service reports for a TTL check. Returns false if there is no such check. */
-    boolean report(String checkId, Status status, String output) {
-        return checks.report(checkId, status, output);
-    }
-
     /** Sets the state of the host, whose checks count like those of this instance. */
     void setNode(NodeHealth changed) {
         node = changed;
@@ -413,8 +402,8 @@ final class Registration implements InstanceReconciler.Desired {
         return Future.join(criticalTimer.remove(), stop()).mapEmpty();
     }
 
-    @Override
-    public boolean giveWayTo(Instance other) {
+    /** Another owner has the id. Returns whether the instance continues with another one. */
+    boolean giveWayTo(Instance other) {
         String address = String.valueOf(definition.address());
         String distinct = definition.distinctId(address);
         boolean sameEndpoint = other.address().equalsIgnoreCase(address) && other.port() == definition.port();
@@ -427,8 +416,8 @@ final class Registration implements InstanceReconciler.Desired {
         return true;
     }
 
-    @Override
-    public Goal goal() {
+    /** Returns what the store should contain. */
+    Goal goal() {
         if (!shared.addresses().isKnownFor(declared)) {
             return Goal.UNCHANGED;
         }
@@ -439,8 +428,8 @@ final class Registration implements InstanceReconciler.Desired {
         return known || modes.isDraining() ? Goal.PRESENT : Goal.PRELIMINARY;
     }
 
-    @Override
-    public Instance instance(AgentIdentity agent) {
+    /** Returns the instance as this agent would write it. */
+    Instance instance(AgentIdentity agent) {
         Status status = modes.isDraining() ? Status.DRAINING : node.worst(checks.status());
         // Every reader of the service sees the record, but targets and outputs of checks are for its owners.
         boolean open = !shared.user().exists();
@@ -465,20 +454,19 @@ final class Registration implements InstanceReconciler.Desired {
         return withOutput ? checks.reason() : checks.reasonWithoutOutput();
     }
 
-    @Override
-    public List<CheckView> checks() {
-        return checks.views();
+    HealthChecks checks() {
+        return checks;
     }
 
-    @Override
-    public Future<Void> override(OverrideChange change) {
+    /** Changes the override, and completes when that is saved. */
+    Future<Void> override(OverrideChange change) {
         // A record between the two ends of a drain would clear the reason.
         reconciler.batch(() -> modes.change(change));
         return save();
     }
 
-    @Override
-    public void found(Instance earlier, boolean handedOver) {
+    /** The store has this record of an earlier run of the agent, which may have ended with a {@link Handover}. */
+    void found(Instance earlier, boolean handedOver) {
         boolean external = shared.origin() == InstanceOrigin.EXTERNAL;
         if (external || handedOver) {
             checks.takeOver(earlier.details().checks());
@@ -493,14 +481,14 @@ final class Registration implements InstanceReconciler.Desired {
         statusChanged();
     }
 
-    @Override
-    public void foundDeleted() {
+    /** An external service has no record, which happens when it dies while the store is full. */
+    void foundDeleted() {
         checks.endStart();
         statusChanged();
     }
 
-    @Override
-    public void applied(Instance instance, long revision) {
+    /** Since this revision, the store contains the instance, or no endpoint in place of a status without traffic. */
+    void applied(Instance instance, long revision) {
         if (instance.status() == Status.DRAINING) {
             modes.drainRecorded(revision);
         }

@@ -59,12 +59,15 @@ final class CommandRunner {
         }
         StringBuilder output = new StringBuilder();
         InputStream pipe = tree.root().getInputStream();
-        boolean exited;
+        boolean exited = false;
         // When a process exits, the JVM buffers all pending output of the pipe, without a limit if a child goes on
         // writing. It needs this monitor for that, and finds the pipe closed.
         synchronized (pipe) {
-            exited = drain(tree.root(), pipe, output, timeoutMs);
-            close(pipe);
+            try (pipe) {
+                exited = drain(tree.root(), pipe, output, timeoutMs);
+            } catch (IOException alreadyClosed) {
+                // Nothing is left to close.
+            }
         }
         tree.kill(exited);
         if (!exited) {
@@ -105,14 +108,6 @@ final class CommandRunner {
             }
         } catch (IOException closedByProcess) {
             // The exit code decides.
-        }
-    }
-
-    private static void close(InputStream pipe) {
-        try {
-            pipe.close();
-        } catch (IOException alreadyClosed) {
-            // Nothing is left to close.
         }
     }
 

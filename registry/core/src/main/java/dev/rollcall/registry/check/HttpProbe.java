@@ -12,32 +12,22 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/** Sends an HTTP request. The status of the response decides; its body is not read. */
-final class HttpProbe implements Probe {
+/**
+ * Sends an HTTP request. The status of the response decides; its body is not read.
+ *
+ * @param first the URL of the check
+ * @param tls options for https://, which a redirect can lead to
+ */
+record HttpProbe(
+        EventLoopExecutor loop,
+        CheckConnections connections,
+        CheckAction.Http check,
+        CheckUrl first,
+        CheckTlsOptions tls,
+        long timeoutMs)
+        implements Probe {
     private static final int MAX_REDIRECTS = 10;
     private static final Set<Integer> REDIRECTS = Set.of(301, 302, 303, 307, 308);
-
-    private final EventLoopExecutor loop;
-    private final CheckConnections connections;
-    private final CheckAction.Http check;
-    private final CheckUrl first;
-    private final CheckTlsOptions tls;
-    private final long timeoutMs;
-
-    /** @param tls options for https://, which a redirect can lead to */
-    HttpProbe(
-            EventLoopExecutor loop,
-            CheckConnections connections,
-            CheckAction.Http check,
-            CheckTlsOptions tls,
-            long timeoutMs) {
-        this.loop = loop;
-        this.connections = connections;
-        this.check = check;
-        this.first = CheckUrl.of(check.url());
-        this.tls = tls;
-        this.timeoutMs = timeoutMs;
-    }
 
     @Override
     public Future<CheckResult> run() {

@@ -12,7 +12,8 @@ import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.port.HostLookup;
 import io.vertx.core.Future;
 import java.io.IOException;
-import java.util.function.Function;
+import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Creates the probes of an agent and owns what they share: connections and commands. */
@@ -72,30 +73,20 @@ public class Probes {
 
     private Probe probe(CheckAction action, long timeoutMs) {
         if (action instanceof CheckAction.Http check) {
-            CheckTls tls = check.tls();
-            return new HttpProbe(
-                    loop,
-                    connections,
-                    check,
-                    new CheckTlsOptions(loop.vertx(), tls == null ? CheckTls.DEFAULT : tls),
-                    timeoutMs);
+            CheckTlsOptions tls =
+                    new CheckTlsOptions(loop.vertx(), Objects.requireNonNullElse(check.tls(), CheckTls.DEFAULT));
+            return new HttpProbe(loop, connections, check, CheckUrl.of(check.url()), tls, timeoutMs);
         }
         if (action instanceof CheckAction.Tcp check) {
-            return connecting(
-                    check.address(),
-                    check.tls(),
-                    timeoutMs,
-                    target -> connections.tcp(
-                            target,
-                            timeoutMs,
-                            socket -> Future.succeededFuture(new CheckResult(Outcome.PASS, "connected"))));
+            Supplier<Future<Target>> lookup = lookup(check.address(), check.tls(), timeoutMs);
+            return () -> lookup.get()
+                    .compose(target -> connections.tcp(target, timeoutMs, Future::succeededFuture))
+                    .map(socket -> new CheckResult(Outcome.PASS, "connected"));
         }
         if (action instanceof CheckAction.Grpc check) {
-            return connecting(
-                    check.address(),
-                    check.tls(),
-                    timeoutMs,
-                    target -> connections.http2(
+            Supplier<Future<Target>> lookup = lookup(check.address(), check.tls(), timeoutMs);
+            return () -> lookup.get()
+                    .compose(target -> connections.http2(
                             target, timeoutMs, connection -> GrpcHealthRequest.send(connection, check.service())));
         }
         if (action instanceof CheckAction.Command check) {
@@ -104,11 +95,8 @@ public class Probes {
         throw new IllegalArgumentException("a " + action.type().text() + " check has no probe");
     }
 
-    private Probe connecting(
-            HostPort address, @Nullable CheckTls tls, long timeoutMs, Function<Target, Future<CheckResult>> probe) {
+    private Supplier<Future<Target>> lookup(HostPort address, @Nullable CheckTls tls, long timeoutMs) {
         CheckTlsOptions options = tls == null ? null : new CheckTlsOptions(loop.vertx(), tls);
-        return () -> connections
-                .resolve(address.host(), address.port(), options, timeoutMs)
-                .compose(probe);
+        return () -> connections.resolve(address.host(), address.port(), options, timeoutMs);
     }
 }

@@ -14,6 +14,7 @@ import io.vertx.core.Future;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** Keys of a {@link KeyValue} as the source of a mirror: all with a prefix, or a few single ones. */
 public final class StoreSource implements KeySource<Change> {
@@ -85,7 +86,7 @@ public final class StoreSource implements KeySource<Change> {
     @Override
     public Watch watch(long fromRevision, Handler<Change> handler) {
         List<KeyValue.Watch> watches = keys.stream()
-                .map(key -> store.watch(key, fromRevision, new Events(key, handler)))
+                .map(key -> store.watch(key, fromRevision, new Events(key, prefix, handler)))
                 .toList();
         return new Watch() {
             @Override
@@ -119,25 +120,13 @@ public final class StoreSource implements KeySource<Change> {
                 pair.value().length());
     }
 
-    private final class Events implements KeyValue.WatchHandler {
-        private final String key;
-        private final Handler<Change> handler;
-
-        private Events(String key, Handler<Change> handler) {
-            this.key = key;
-            this.handler = handler;
-        }
-
+    private record Events(String key, boolean prefix, Handler<Change> handler) implements KeyValue.WatchHandler {
         /** Each watch is on a prefix, so that of a single key also delivers longer keys. */
         @Override
         public void changes(long revision, List<Change> changes) {
+            Predicate<Change> isOwn = change -> change.pair().key().equals(key);
             handler.changes(
-                    revision,
-                    prefix
-                            ? changes
-                            : changes.stream()
-                                    .filter(change -> change.pair().key().equals(key))
-                                    .toList());
+                    revision, prefix ? changes : changes.stream().filter(isOwn).toList());
         }
 
         @Override
