@@ -29,6 +29,7 @@
       <includes>
         <include>rollcall.jar</include>
         <include>lib/**</include>
+        <include>kubernetes/*.jar</include>
       </includes>
       <fileMode>0644</fileMode>
     </fileSet>

@@ -26,6 +26,11 @@
       <version>${project.version}</version>
       <scope>provided</scope>
     </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-kubernetes</artifactId>
+      <scope>provided</scope>
+    </dependency>
     <!-- Netty's BOM gives these the scope runtime, with which Jib would add them to the image. -->
     <dependency>
       <groupId>io.netty</groupId>
@@ -123,7 +128,7 @@
                 <data>
                   <type>directory</type>
                   <src>${installation}</src>
-                  <includes>rollcall.jar,lib/**</includes>
+                  <includes>rollcall.jar,lib/**,kubernetes/*.jar</includes>
                   <mapper>
                     <type>perm</type>
                     <prefix>/usr/share/rollcall</prefix>
@@ -212,7 +217,7 @@
               <executable>${java.home}/bin/java</executable>
               <arguments>
                 <argument>licenses/Collect.java</argument>
-                <argument>${installation}/lib</argument>
+                <argument>${installation}</argument>
                 <argument>${project.build.directory}/licenses</argument>
               </arguments>
             </configuration>

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
-/** Writes a directory of licence texts for each third-party jar. Run in deploy, with the arguments LIB and OUTPUT. */
+/** Writes a directory of licence texts for each third-party jar. Run in deploy, with the arguments INSTALLATION and OUTPUT. */
 final class Collect {
     private static final Pattern LEGAL =
             Pattern.compile("(?i)(?!.*(\\.class|/)$).*(licen[sc]e|notice|copying|third-party|attribution).*");
@@ -21,6 +21,7 @@ final class Collect {
     /** The texts that jars lack, by a pattern for the start of their names. */
     private static final Map<String, List<String>> ADDED = Map.of(
             "hazelcast|jackson-dataformat-yaml|jjwt|jspecify|picocli|prometheus|snakeyaml|vertx", List.of(APACHE),
+            "kubernetes|zjsonpatch", List.of(APACHE),
             "logback", List.of("licenses/logback.txt"),
             "netty", List.of(APACHE, "licenses/netty.txt"),
             "pcollections", List.of("licenses/pcollections.txt"),
@@ -35,7 +36,12 @@ final class Collect {
                 Files.delete(file);
             }
         }
-        try (DirectoryStream<Path> jars = Files.newDirectoryStream(Path.of(args[0]), "*.jar")) {
+        collectAll(Path.of(args[0], "lib"), output);
+        collectAll(Path.of(args[0], "kubernetes"), output);
+    }
+
+    private static void collectAll(Path libraries, Path output) throws IOException {
+        try (DirectoryStream<Path> jars = Files.newDirectoryStream(libraries, "*.jar")) {
             for (Path jar : jars) {
                 String name = jar.getFileName().toString().replaceFirst("\\.jar$", "");
                 if (!name.startsWith("rollcall-")) {
