@@ -36,6 +36,38 @@
     </dependency>
     <dependency>
       <groupId>io.fabric8</groupId>
+      <artifactId>kubernetes-client-api</artifactId>
+      <version>${fabric8.version}</version>
+      <!-- The client needs these 7 MB only for requests to their API groups. -->
+      <exclusions>
+        <exclusion>
+          <groupId>io.fabric8</groupId>
+          <artifactId>kubernetes-model-admissionregistration</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>io.fabric8</groupId>
+          <artifactId>kubernetes-model-flowcontrol</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>io.fabric8</groupId>
+          <artifactId>kubernetes-model-gatewayapi</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>io.fabric8</groupId>
+          <artifactId>kubernetes-model-resource</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>io.fabric8</groupId>
+          <artifactId>kubernetes-model-scheduling</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>io.fabric8</groupId>
+          <artifactId>kubernetes-model-storageclass</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.fabric8</groupId>
       <artifactId>kubernetes-client</artifactId>
       <version>${fabric8.version}</version>
     </dependency>
@@ -65,6 +97,44 @@
   <build>
     <finalName>rollcall-agent-kubernetes</finalName>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>module-dependencies</id>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <bannedDependencies>
+                  <message>agent/kubernetes may use agent/cli, agent/discovery and what they use only</message>
+                  <excludes>
+                    <exclude>dev.rollcall:*:*:jar:compile</exclude>
+                    <exclude>dev.rollcall:*:*:jar:runtime</exclude>
+                  </excludes>
+                  <includes>
+                    <include>dev.rollcall:rollcall-net</include>
+                    <include>dev.rollcall:rollcall-client</include>
+                    <include>dev.rollcall:rollcall-resolver</include>
+                    <include>dev.rollcall:rollcall-model</include>
+                    <include>dev.rollcall:rollcall-registry-core</include>
+                    <include>dev.rollcall:rollcall-registry</include>
+                    <include>dev.rollcall:rollcall-storage-api</include>
+                    <include>dev.rollcall:rollcall-agent-base</include>
+                    <include>dev.rollcall:rollcall-agent-grpc</include>
+                    <include>dev.rollcall:rollcall-agent-api</include>
+                    <include>dev.rollcall:rollcall-agent-client</include>
+                    <include>dev.rollcall:rollcall-agent-discovery</include>
+                    <include>dev.rollcall:rollcall-agent-cli</include>
+                  </includes>
+                </bannedDependencies>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

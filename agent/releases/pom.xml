@@ -30,6 +30,11 @@
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-kubernetes</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-sidecar-examples</artifactId>
       <version>${project.version}</version>
       <scope>test</scope>

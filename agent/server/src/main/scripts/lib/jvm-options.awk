@@ -1,9 +1,9 @@
-# Chooses the JVM options of an agent. They never contradict the user's: with two collectors, or a heap below its initial size, a JVM
-# does not start. Sizes are in MiB.
+# Chooses the JVM options of an agent or a sync. They never contradict the user's: with two collectors, or a heap below its initial
+# size, a JVM does not start. Sizes are in MiB.
 #
 #   input      /proc/meminfo, /proc/self/cgroup, and what a JVM with the user's options prints for -XX:+PrintFlagsFinal
-#   variables  role: voter, client or auto; release: the file of that name in the JDK; cgroups: where control groups are mounted;
-#              archived: yes if there is a current AppCDS archive
+#   variables  role: voter, client, auto or sync; release: the file of that name in the JDK;
+#              cgroups: where control groups are mounted; archived: yes if there is a current AppCDS archive
 #   output     the memory that the process may use, and the options
 
 function min(a, b) { return a < b ? a : b }
@@ -46,15 +46,17 @@ END {
     small = mib < 192
     voter = role == "voter" || (role == "auto" && mib >= 112)
     if (role == "auto" && !voter) print "rollcall: a voter needs 112 MiB of memory, but the limit is " mib " MiB: raise it, or use --role client" | "cat >&2"
-    least = voter ? 112 : 96
+    sync = role == "sync"
+    least = sync ? 192 : voter ? 112 : 96
     if (mib < least && names !~ /MaxHeapSize|RAMPercentage/) {
-        print "rollcall: a " (voter ? "voter" : "client") " needs " least " MiB of memory, but its limit is " mib " MiB" | "cat >&2"
+        print "rollcall: a " (sync ? "sync" : voter ? "voter" : "client") " needs " least " MiB of memory, but its limit is " mib " MiB" | "cat >&2"
         exit 1
     }
     # The heap gets a share of what the fixed part leaves: the JVM itself, compiled code, classes and threads.
-    fixed = voter ? (small ? 76 : 110) : (small ? 48 : 64)
+    fixed = sync ? 118 : voter ? (small ? 76 : 110) : (small ? 48 : 64)
     # SQLite and direct buffers need the rest: with a larger heap, a load of large values exceeds a small memory limit.
     if (voter) heap = max(32, min((mib - fixed) * 5 / 8, min(mib / 2, 2048)))
+    else if (sync) heap = max(32, min((mib - fixed) * 4 / 5, 2048))
     else heap = max(16, min((mib - fixed) / 2, max(80, min(mib / 8, 256))))
     if (!voter && small && archived == "yes") heap += 6 # the classes of an archive are pages of a file
     if (mib < 250 && "MinRAMPercentage" in user) heap = mib * user["MinRAMPercentage"] / 100
@@ -67,7 +69,7 @@ END {
     printf "%d", mib
     add("MaxHeapSize=" size(heap) " MaxDirectMemorySize=" size(direct) " +ExitOnOutOfMemoryError -UsePerfData")
     if (names !~ /(Initial|Min)(Heap|RAM)|NewSize|NewRatio|OldSize/) {
-        initial = size(min(heap, voter ? max(16, min(heap / 8, 32)) : 8))
+        initial = size(min(heap, sync ? 48 : voter ? max(16, min(heap / 8, 32)) : 8))
         add("InitialHeapSize=" initial " MinHeapSize=" initial)
     }
     if (names !~ /Use[A-Za-z0-9]+GC /) {
@@ -90,7 +92,7 @@ END {
     # The smallest agents have no room for C2, its profiles and its code, which take 20 MiB under a varied load.
     if (!voter && mib < 112 && names !~ /Tiered/) add("TieredStopAtLevel=1")
     # The memory of C2 grows with the size of a compilation.
-    if (small) add("MaxNodeLimit=10000 NodeLimitFudgeFactor=500")
+    if (small || sync) add("MaxNodeLimit=10000 NodeLimitFudgeFactor=500")
     if (small && names !~ /Code(Cache|Heap)/) add("ReservedCodeCacheSize=32m")
     # Most agents never get warm, so their code leaves the interpreter early. A client agent uses the expensive C2 only for hot
     # code. A voter does not delay it: a put would need a tenth to a fifth more CPU time.

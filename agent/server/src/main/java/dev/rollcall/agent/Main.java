@@ -146,8 +146,9 @@ public final class Main {
             err.println("rollcall: this copy runs agents only: rollcall-cli.jar is not in its lib directory");
             return 1;
         }
-        // Errors of a connection are part of the command's own message.
-        Logging.configure(List.of("stderr"), LogFormat.TEXT, LogLevel.ERROR);
+        // Errors of a connection are part of the command's own message. The sync runs for long, and logs like an agent.
+        LogLevel level = args.get(0).equals("kubernetes") ? LogLevel.INFO : LogLevel.ERROR;
+        Logging.configure(List.of("stderr"), LogFormat.TEXT, level);
         return runner.run(args, this::ownCommands, out, err);
     }
 

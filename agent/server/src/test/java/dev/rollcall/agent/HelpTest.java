@@ -29,7 +29,7 @@ class HelpTest {
 
     @Test
     void helpFitsScreenAndListsEveryCommand() {
-        System.setProperty("rollcall.scripts", "archive,bench,demo");
+        System.setProperty("rollcall.scripts", "archive,bench,demo,kubernetes");
         List<String> lines = run("--help").lines().toList();
         assertTrue(lines.size() < 24, lines.size() + " lines leave none for the prompt");
         lines.forEach(line -> assertTrue(line.length() <= 80, line));
@@ -38,7 +38,9 @@ class HelpTest {
                 .flatMap(line -> Stream.of(line.substring(22).split(", ", -1)))
                 .collect(Collectors.toSet());
         assertEquals(commands(), listed);
-        assertTrue(listed.containsAll(List.of("history", "agent", "archive", "bench", "demo")), listed::toString);
+        assertTrue(
+                listed.containsAll(List.of("history", "agent", "archive", "bench", "demo", "kubernetes")),
+                listed::toString);
         assertTrue(lines.contains("  Other               bench, demo"), "a command lacks a group in Overview");
     }
 
@@ -46,6 +48,7 @@ class HelpTest {
     void listsOnlyInstalledCommands() {
         assertFalse(commands().contains("demo"));
         assertFalse(commands().contains("bench"));
+        assertFalse(commands().contains("kubernetes"));
         for (String command : commands()) {
             assertTrue(run("help", command).contains("Usage: rollcall "), command);
         }

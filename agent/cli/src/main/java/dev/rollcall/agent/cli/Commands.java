@@ -1,6 +1,7 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.base.CommandHelp;
+import dev.rollcall.agent.base.CommandJars;
 import dev.rollcall.agent.base.CommandRunner;
 import dev.rollcall.agent.cli.help.CommandTree;
 import dev.rollcall.agent.cli.help.CompletionCommand;
@@ -91,11 +92,17 @@ public final class Commands implements CommandRunner {
     /** Commands that only some installations have, and how to get them. */
     private static final Map<String, String> OPTIONAL = Map.of(
             "bench",
-                    Platform.CURRENT.isJvm()
-                            ? "copy rollcall-bench.jar of this version into bench/ next to rollcall.jar"
-                            : "run ./rollcall bench in a checkout of the sources, with --rollcall and the path of this executable",
-            "demo", "run ./rollcall demo in a checkout of the sources",
-            "archive", "it is a command of the launcher script");
+            Platform.CURRENT.isJvm()
+                    ? "copy rollcall-bench.jar of this version into bench/ next to rollcall.jar"
+                    : "run ./rollcall bench in a checkout of the sources, with --rollcall and the path of this executable",
+            "kubernetes",
+            Platform.CURRENT.isJvm()
+                    ? "copy the directory kubernetes of this version next to rollcall.jar"
+                    : "it needs the JVM, so use the archive, package or image without the native executable",
+            "demo",
+            "run ./rollcall demo in a checkout of the sources",
+            "archive",
+            "it is a command of the launcher script");
 
     /** Commands that describe the others. */
     private static final Set<String> DESCRIBING = Set.of("completion", "man");
@@ -193,6 +200,9 @@ public final class Commands implements CommandRunner {
                 .ifPresent(root::addSubcommand);
         if (root.getSubcommands().isEmpty()) {
             ALL.stream().map(CommandLine::new).forEach(root::addSubcommand);
+            if ((name.equals("kubernetes") || DESCRIBING.contains(name)) && CommandJars.isInstalled("kubernetes")) {
+                CommandJars.load("kubernetes");
+            }
             ServiceLoader.load(ExternalCommand.class).forEach(root::addSubcommand);
         }
         addHelpOption(root);

@@ -22,7 +22,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class Logging extends ContextAwareBase implements Configurator {
     /** Libraries that log their lifecycle at info. */
-    private static final List<String> VERBOSE_LIBRARIES = List.of("io.vertx", "io.netty", "io.micrometer");
+    private static final List<String> VERBOSE_LIBRARIES =
+            List.of("io.vertx", "io.netty", "io.micrometer", "io.fabric8");
 
     /** Called by logback through its service file. */
     public Logging() {}

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.cli.help;
 
 import dev.rollcall.agent.base.CommandHelp;
+import dev.rollcall.agent.base.CommandJars;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -15,7 +16,7 @@ public final class CommandTree {
     /** The launcher scripts list the commands that they run themselves, or build on demand, in this property. */
     private static final String SCRIPTS = "rollcall.scripts";
 
-    private static final List<CommandHelp> OF_SCRIPTS = List.of(
+    private static final List<CommandHelp> NOT_LOADED = List.of(
             new CommandHelp(
                     "archive", "", List.of("Creates the AppCDS archives, with which agents start faster."), List.of()),
             new CommandHelp(
@@ -23,6 +24,7 @@ public final class CommandTree {
                     "COMMAND",
                     List.of("Loads a server of the etcd v3 API and measures it.", "See rollcall bench --help."),
                     List.of()),
+            new CommandHelp("kubernetes", "COMMAND", List.of("Connects the registry with Kubernetes."), List.of()),
             new CommandHelp(
                     "demo",
                     "[OPTIONS]",
@@ -37,9 +39,9 @@ public final class CommandTree {
     public static void addOthers(CommandLine root, List<CommandHelp> others) {
         List<String> scripts = List.of(System.getProperty(SCRIPTS, "").split(",", -1));
         List<CommandHelp> all = new ArrayList<>(others);
-        OF_SCRIPTS.stream()
-                .filter(script -> scripts.contains(script.name()))
-                .filter(script -> !root.getSubcommands().containsKey(script.name()))
+        NOT_LOADED.stream()
+                .filter(command -> scripts.contains(command.name()) || CommandJars.isInstalled(command.name()))
+                .filter(command -> !root.getSubcommands().containsKey(command.name()))
                 .forEach(all::add);
         for (CommandHelp command : all) {
             List<String> words = List.of(command.name().split(" ", -1));

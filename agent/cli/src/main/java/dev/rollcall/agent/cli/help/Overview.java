@@ -11,7 +11,7 @@ public final class Overview {
     private record Group(String task, String commands) {}
 
     private static final List<Group> GROUPS = List.of(
-            new Group("Run", "agent reload handover run template"),
+            new Group("Run", "agent reload handover run template kubernetes"),
             new Group("Find services", "services instances checks history consumers xds"),
             new Group("Change services", "register deregister drain set split"),
             new Group("Check the cluster", "doctor status members agents support-bundle"),

@@ -123,6 +123,7 @@ class EveryCommandIT {
         prints("--prefix", "help", "kv get");
         prints("--listen-client-urls", "agent", "--help");
         prints("no class-data archive", "archive", "");
+        ends(1, "it needs the JVM", "kubernetes sync", "");
         prints("_complete_rollcall", "completion", "bash");
         prints("rollcall", "completion", "zsh");
         prints("ads_config", "xds bootstrap envoy", "--service=web");

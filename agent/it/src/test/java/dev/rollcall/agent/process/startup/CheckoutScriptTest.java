@@ -35,6 +35,7 @@ class CheckoutScriptTest {
                 built() { mkdir -p "$1"; cp bin/java "$1/rollcall"; touch "$1/$2" "$1/.built"; }
                 case $* in *server*) built agent/target rollcall.jar ;; esac
                 case $* in *bench*) built agent/target/bench rollcall-bench.jar ;; esac
+                case $* in *kubernetes*) built agent/target/kubernetes rollcall-agent-kubernetes.jar ;; esac
                 case $* in *examples*) built sidecar-examples/target rollcall-sidecar-examples.jar ;; esac
                 """);
     }
@@ -52,6 +53,19 @@ class CheckoutScriptTest {
         }
         run("agent", 0);
         assertEquals("false -pl agent/server,agent/bench", builds().get(3));
+    }
+
+    @Test
+    void buildsTheSyncOnlyForCommandsThatLoadIt() throws Exception {
+        for (String command : List.of("man", "kubernetes", "kubernetes")) {
+            run(command, 0);
+        }
+        Files.setLastModifiedTime(home.resolve("agent/target/kubernetes/.built"), FileTime.fromMillis(0));
+        run("agent", 0);
+        assertEquals(List.of("false -pl agent/server", "false -pl agent/kubernetes"), builds());
+
+        run("man", 0);
+        assertEquals("false -pl agent/kubernetes", builds().get(2));
     }
 
     @Test

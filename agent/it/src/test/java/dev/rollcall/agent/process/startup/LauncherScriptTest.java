@@ -128,6 +128,15 @@ class LauncherScriptTest {
     }
 
     @Test
+    void syncFitsItsMemoryLimitAndNeedsNoArchive() throws Exception {
+        String output = launch("kubernetes", Map.of("ROLLCALL_JAVA_OPTS", "-XX:MaxRAM=" + (256 << 20)));
+        for (String option : List.of("MaxHeapSize=113049k", "+UseSerialGC", "+ExitOnOutOfMemoryError")) {
+            assertTrue(output.contains("-XX:" + option), output);
+        }
+        assertFalse(output.contains("rollcall archive"), output);
+    }
+
+    @Test
     void envFileOfWindows() throws Exception {
         String line = "exec env \"$(printf '\\357\\273\\277')ROLLCALL_NAME=n1\" sh \"$0\" agent --end";
         String output = run(Map.of("ROLLCALL_JAVA_OPTS", "-Da=b\r"), "sh", "-c", line, home + "/rollcall");
