@@ -24,6 +24,7 @@ import dev.rollcall.registry.external.ExternalChecker;
 import dev.rollcall.registry.external.ExternalNodes;
 import dev.rollcall.registry.external.ExternalServices;
 import dev.rollcall.registry.history.History;
+import dev.rollcall.registry.imports.AbandonedImports;
 import dev.rollcall.registry.local.InstanceRequests;
 import dev.rollcall.registry.local.LocalNode;
 import dev.rollcall.registry.local.Presence;
@@ -91,6 +92,8 @@ final class RemoteOperations {
         history.electAlsoIf(definitions::exist);
         history.whileRecorder(checker::start, checker::stop);
         history.whileRecorder(elected -> agents.start(), agents::stop);
+        AbandonedImports imports = new AbandonedImports(loop, stores.own());
+        history.whileRecorder(elected -> imports.start(), imports::stop);
         AgentConfig.Credentials user = config.auth().agent();
         this.presence = new Presence(
                 registry.services(),
@@ -127,6 +130,10 @@ final class RemoteOperations {
                 "rollcall_external_services_unchecked",
                 "Definitions of external services that are invalid or exceed a limit; 0 unless this agent records the history.",
                 checker::leftOut);
+        metrics.gauge(
+                "rollcall_imports_abandoned",
+                "Sources of imported instances whose sync is gone; 0 unless this agent records the history.",
+                imports::count);
     }
 
     /** Only Rollcall's store has an id; the members of etcd are no agents. */

@@ -23,7 +23,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Elects one agent that records the history: the one that holds a key under its lease. The others watch the key. When it
+ * Elects one agent that records the history, or one importer of a source: the one that holds a key under its lease. The others watch the key. When it
  * is deleted, each waits for a random time, so that of thousands of agents only a few try to write it.
  *
  * <p>An agent can be replaced without noticing it at once. So writes need the condition of {@link #addDuty}.
@@ -47,6 +47,7 @@ public final class RecorderElection {
 
     private final EventLoopExecutor loop;
     private final KeyValue store;
+    private final String key;
     private final String agent;
     private final Delay delay;
     private final List<Duty> duties = new ArrayList<>();
@@ -75,6 +76,11 @@ public final class RecorderElection {
     }
 
     public RecorderElection(EventLoopExecutor loop, KeyValue store, String agent, Delay delay) {
+        this(loop, store, KEY, agent, delay);
+    }
+
+    public RecorderElection(EventLoopExecutor loop, KeyValue store, String key, String agent, Delay delay) {
+        this.key = key;
         this.loop = loop;
         this.backoff = new Backoff(50, 5_000, loop.random());
         this.store = store;
@@ -83,7 +89,7 @@ public final class RecorderElection {
         this.lease = new RenewedLease(loop, store, this::restart);
         this.mirror = KeyMirror.ofKeys(
                 loop,
-                StoreSource.ofKeys(store, List.of(KEY)),
+                StoreSource.ofKeys(store, List.of(key)),
                 (revision, changes) -> changes.forEach(change -> update(change.deleted() ? null : change.pair())),
                 (revision, found) ->
                         update(found.isEmpty() ? null : found.get(0).pair()));
@@ -103,6 +109,11 @@ public final class RecorderElection {
 
     public boolean isElected() {
         return elected;
+    }
+
+    /** Whether the store has lately denied the permission to write the key. */
+    public boolean isDenied() {
+        return !mayWrite;
     }
 
     /** Reads the key, then watches it. */
@@ -137,7 +148,7 @@ public final class RecorderElection {
     }
 
     private void startLater(Throwable cause) {
-        LOG.debug("history: cannot become the recorder: {}", cause.toString());
+        LOG.debug("cannot take {}: {}", key, cause.toString());
         boolean denied = cause instanceof KeyValueException refused && refused.isDenied();
         if (cause instanceof KeyValueException refused && refused.isFull() && member.getAsBoolean()) {
             standIn();
@@ -154,7 +165,7 @@ public final class RecorderElection {
     private void standIn() {
         if (!standingIn && !elected) {
             standingIn = true;
-            duties.forEach(duty -> duty.start().accept(new Compare(KEY, 0)));
+            duties.forEach(duty -> duty.start().accept(new Compare(key, 0)));
         }
     }
 
@@ -215,7 +226,7 @@ public final class RecorderElection {
         lease.grant(TTL_SECONDS)
                 .compose(ignored -> loop.withTimeout(
                         CALL_TIMEOUT_MS,
-                        store.txn(List.of(new Compare(KEY, 0)), List.of(new Put(KEY, agent, lease.id())), List.of())))
+                        store.txn(List.of(new Compare(key, 0)), List.of(new Put(key, agent, lease.id())), List.of())))
                 .onComplete(result -> {
                     if (closed || result.failed() || !result.result().succeeded()) {
                         lease.revoke();
@@ -230,8 +241,8 @@ public final class RecorderElection {
                     elected = true;
                     standingIn = false;
                     termTimer = loop.after(termMs, this::reviewTerm);
-                    LOG.debug("history: this agent records the changes of instances");
-                    Compare held = new Compare(KEY, result.result().revision());
+                    LOG.debug("elected for {}", key);
+                    Compare held = new Compare(key, result.result().revision());
                     duties.forEach(duty -> duty.start().accept(held));
                 });
     }

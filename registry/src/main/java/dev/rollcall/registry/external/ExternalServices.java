@@ -211,6 +211,12 @@ public class ExternalServices {
     }
 
     private static void requireExternal(@Nullable Instance stored) {
+        if (stored != null && stored.details().imported()) {
+            throw new RequestFailedException(
+                    Kind.CONFLICT,
+                    stored.service() + "/" + stored.id() + " is imported from "
+                            + stored.agent().id() + ": change it there");
+        }
         if (stored != null && !stored.details().external()) {
             throw new RequestFailedException(
                     Kind.CONFLICT,

@@ -122,6 +122,7 @@ final class EarlierLosses {
                     if (instance != null
                             && event != null
                             && isLoss(event)
+                            && !instance.details().imported()
                             && !InstanceRecord.isHandedOver(pair.value())
                             && lostBytes < HistoryMemory.MAX_BYTES) {
                         lostBytes += instance.heapBytes();

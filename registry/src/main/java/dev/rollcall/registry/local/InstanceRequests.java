@@ -158,6 +158,9 @@ public final class InstanceRequests {
     }
 
     private static JsonArray open(SealedText receiver, Pair accepted) {
+        if (InstanceRecord.decode(accepted.key(), accepted.value()).details().imported()) {
+            return new JsonArray();
+        }
         try {
             InstanceRequest request = Objects.requireNonNull(InstanceRequest.in(accepted.value()));
             return new JsonArray(receiver.open(String.valueOf(request.reply())));
@@ -247,7 +250,19 @@ public final class InstanceRequests {
             if (elapsedMs() > OWNER_TIMEOUT_MS) {
                 return Future.failedFuture(busy());
             }
-            String agent = InstanceRecord.decode(key, record.value()).agent().id();
+            Instance instance = InstanceRecord.decode(key, record.value());
+            String agent = instance.agent().id();
+            if (instance.details().imported()) {
+                if (request.publicKey().isEmpty()) {
+                    fail(
+                            Kind.CONFLICT,
+                            name + " is imported from " + agent
+                                    + ": change it there, or move its traffic with 'rollcall split'");
+                } else {
+                    result.tryComplete(new Reply(record, 0));
+                }
+                return Future.succeededFuture();
+            }
             InstanceRequest other = InstanceRequest.in(record.value());
             if (other != null && (other.reply() != null || elapsedMs() < BUSY_MS)) {
                 loop.after(BUSY_RETRY_MS, this::offer);

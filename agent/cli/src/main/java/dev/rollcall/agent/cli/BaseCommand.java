@@ -42,7 +42,7 @@ public abstract class BaseCommand {
     }
 
     /** Returns the result of a parser of options. Its refusal is a usage error, whose message begins with the prefix. */
-    final <T> T parse(String prefix, Supplier<T> parser) {
+    protected final <T> T parse(String prefix, Supplier<T> parser) {
         try {
             return parser.get();
         } catch (IllegalArgumentException | InvalidServiceException e) {

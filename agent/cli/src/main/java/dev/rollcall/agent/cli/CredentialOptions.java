@@ -53,6 +53,11 @@ final class CredentialOptions {
         return token.strip();
     }
 
+    @Nullable
+    Path passwordFile() {
+        return passwordFile;
+    }
+
     /** Returns null without {@code --user}. */
     @Nullable
     Login login() {

@@ -28,6 +28,7 @@ final class InstanceTable {
                 "WEIGHT",
                 "TAGS",
                 "EXTERNAL",
+                "IMPORTED FROM",
                 "REGISTERED ID",
                 "SHARE",
                 "PORTS",
@@ -45,13 +46,14 @@ final class InstanceTable {
                     instance.number("effectiveWeight", instance.number("weight")),
                     String.join(",", instance.texts("tags")),
                     instance.flag("external") ? "yes" : "",
+                    instance.flag("imported") ? instance.child("agent").text("id") : "",
                     instance.text("registeredId"),
                     Table.percent(instance.source().getNumber("share")),
                     Table.pairs(instance.object("ports")),
                     LONG_META.matcher(Table.pairs(instance.object("meta"))).replaceFirst("$1.."));
             notes(instance).forEach(note -> notes.append("\n" + PlainText.escape(instance.text("id") + ": " + note)));
         }
-        return table.omitEmpty("SERVICE", "EXTERNAL", "REGISTERED ID", "SHARE", "PORTS", "META")
+        return table.omitEmpty("SERVICE", "EXTERNAL", "IMPORTED FROM", "REGISTERED ID", "SHARE", "PORTS", "META")
                         .text()
                 + notes;
     }

@@ -3,10 +3,12 @@ package dev.rollcall.agent.cli;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
+import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.storage.api.EtcdError;
+import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -126,6 +128,11 @@ public abstract class RemoteCommand extends BaseCommand {
 
     final BlockingEtcdClient etcdClient() {
         return new BlockingEtcdClient(endpoints(), tls(), token());
+    }
+
+    /** Returns the store for a command that runs until it is stopped. It need not be reachable yet. */
+    protected final Backend lastingBackend(Vertx vertx) {
+        return parse("", () -> LastingBackend.create(vertx, endpoints(), tls(), credentials));
     }
 
     /** Sends one request of the etcd API, on a connection of its own. */

@@ -79,6 +79,14 @@ public record InstanceDetails(
         return origin == InstanceOrigin.EXTERNAL;
     }
 
+    public boolean imported() {
+        return origin == InstanceOrigin.IMPORTED;
+    }
+
+    public InstanceDetails withOrigin(InstanceOrigin newOrigin) {
+        return new InstanceDetails(reason, checks, attributes, agentAddress, users, override, newOrigin, node);
+    }
+
     public InstanceDetails withChecks(List<CheckSummary> newChecks) {
         return new InstanceDetails(reason, newChecks, attributes, agentAddress, users, override, origin, node);
     }

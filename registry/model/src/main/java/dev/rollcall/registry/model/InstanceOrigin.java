@@ -6,5 +6,7 @@ public enum InstanceOrigin {
     AGENT,
 
     /** A definition in the store. The instance has no lease, and an elected agent runs its checks. */
-    EXTERNAL
+    EXTERNAL,
+    /** An importer, which copies it from an outside source. The instance has no lease, and its agent's id names the source. */
+    IMPORTED
 }

@@ -64,6 +64,9 @@ public final class InstanceRecord {
         if (details.external()) {
             record.put("external", true);
         }
+        if (details.imported()) {
+            record.put("imported", true);
+        }
         if (!details.node().isEmpty()) {
             record.put("node", new JsonObject(details.node()));
         }

@@ -59,6 +59,9 @@ final class RecordDecoder extends JsonReader {
 
     private InstanceDetails details(ServiceAttributes attributes, String agentAddress) {
         JsonReader users = addedObject("users");
+        InstanceOrigin origin = Boolean.TRUE.equals(read("external"))
+                ? InstanceOrigin.EXTERNAL
+                : Boolean.TRUE.equals(read("imported")) ? InstanceOrigin.IMPORTED : InstanceOrigin.AGENT;
         return new InstanceDetails(
                 text("reason"),
                 objects("checks", check -> new RecordDecoder(check).check()),
@@ -66,7 +69,7 @@ final class RecordDecoder extends JsonReader {
                 agentAddress,
                 InstanceUsers.of(users.text("registration"), users.text("drain")),
                 addedObject("override").override(),
-                Boolean.TRUE.equals(read("external")) ? InstanceOrigin.EXTERNAL : InstanceOrigin.AGENT,
+                origin,
                 nodeText());
     }
 

@@ -124,7 +124,10 @@ public record UpgradeGate(AgentApi api, List<Endpoint> endpoints, boolean allowD
         for (JsonReader instance : instances) {
             if (isPending(instance)) {
                 findings.add(pending(agent, instance));
-            } else if ("draining".equals(instance.text("status")) && !instance.has("external") && !allowDrained) {
+            } else if ("draining".equals(instance.text("status"))
+                    && !instance.has("external")
+                    && !instance.has("imported")
+                    && !allowDrained) {
                 findings.add(drained(agent, instance));
             }
         }

@@ -30,6 +30,7 @@ public final class EtcdExport {
                     "rollcall/critical/",
                     "rollcall/endpoints/",
                     "rollcall/history",
+                    "rollcall/imports/",
                     "rollcall/instances")
             .map(ByteString::copyFromUtf8)
             .toList();

@@ -33,7 +33,7 @@ record Node(String name, String address, String datacenter, long index, NodeStat
         InstanceDetails details = instance.details();
         // Agents of earlier releases do not write their address.
         String address = details.agentAddress().isEmpty() ? instance.address() : details.agentAddress();
-        Agent agent = details.external() ? Agent.NONE : Agent.ALIVE;
+        Agent agent = details.external() || details.imported() ? Agent.NONE : Agent.ALIVE;
         return new Node(instance.agent().id(), address, datacenter, index, NodeState.decode(details.node()), agent);
     }
 

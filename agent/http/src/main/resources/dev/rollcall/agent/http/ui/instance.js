@@ -12,7 +12,7 @@ const SHOWN_META = 4;
  * @typedef {{ name?: string, type: string, status: string, target?: string, output?: string, problem?: string,
  *     tag?: string }} Check
  * @typedef {import('./override.js').Changeable & { address: string, port: number, status: string, zone: string, ttl: number,
- *     meta: Record<string, string>, agent: { id: string }, checks?: Check[], reason?: string, external?: boolean,
+ *     meta: Record<string, string>, agent: { id: string }, checks?: Check[], reason?: string, external?: boolean, imported?: boolean,
  *     effectiveWeight?: number, share: number, noTraffic?: string, ports?: Record<string, number>,
  *     users?: { registration?: string, drain?: string } }} Instance
  *
@@ -93,7 +93,7 @@ export function instanceCard(card, actions) {
       }, instance.registeredId ?? instance.id)),
       h('span', { class: 'address' }, instance.port ? `${host}:${instance.port}` : host),
       instance.external && h('span', { class: 'mark', title: 'Registered without an agent of its own' }, 'external'),
-      h('span', { class: 'buttons' },
+      !instance.imported && h('span', { class: 'buttons' },
         h('button', { onclick: () => actions.change(instance) }, 'Weight and tags'),
         h('button', { onclick: () => (draining ? actions.undo : actions.drain)(instance) }, draining ? 'Return to traffic' : 'Drain'))),
     reason && !explained && h(draining ? 'p' : 'pre', { class: draining ? 'summary' : 'reason' }, reason),
@@ -104,11 +104,11 @@ export function instanceCard(card, actions) {
       fact('Weight', String(instance.effectiveWeight ?? instance.weight),
         instance.effectiveWeight && h('small', {}, ` instead of ${instance.weight}`)),
       open && instance.registeredId && fact('Label', h('code', {}, instance.id)),
-      !instance.external && fact('Lease', `${instance.ttl} s `, open && lease && h('code', {}, lease),
+      !instance.external && !instance.imported && fact('Lease', `${instance.ttl} s `, open && lease && h('code', {}, lease),
         open && needsLogin && !lease && h('button', { class: 'link', onclick: login }, 'log in to see its ID')),
       users?.registration && fact('Last defined by', users.registration),
       draining && !override?.drain && users?.drain && fact('Drained by', users.drain),
-      !instance.external && fact('Agent', instance.agent.id || '–', local && h('small', {}, ' this agent')),
+      !instance.external && fact(instance.imported ? 'Imported from' : 'Agent', instance.agent.id || '–', local && h('small', {}, ' this agent')),
       instance.tags.length > 0 && fact('Tags', h('span', { class: 'tags' }, instance.tags.map(tag => h('span', {}, tag)))),
       pairs('Ports', instance.ports ?? {}),
       pairs('Metadata', instance.meta, open ? Infinity : SHOWN_META)),

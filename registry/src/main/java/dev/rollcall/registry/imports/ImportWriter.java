@@ -1,0 +1,132 @@
+package dev.rollcall.registry.imports;
+
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValue.Compare;
+import dev.rollcall.registry.port.KeyValue.Delete;
+import dev.rollcall.registry.port.KeyValue.Get;
+import dev.rollcall.registry.port.KeyValue.Op;
+import dev.rollcall.registry.port.KeyValue.Pair;
+import dev.rollcall.registry.port.KeyValue.Put;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes the records of one source in batches, and never one of another owner.
+ *
+ * @param fence conditions of each batch, which fail when another process has taken over
+ */
+record ImportWriter(EventLoopExecutor loop, KeyValue store, String source, List<Compare> fence) {
+    static final long CALL_TIMEOUT_MS = 10_000;
+
+    /** An instance has two keys, and etcd allows 128 operations. */
+    private static final int BATCH = 60;
+
+    /** @param revision of the stored record; 0 if there is none */
+    record Write(Instance instance, long revision, boolean deletes) {
+        /** The history and the protection take an instance for lost unless it was draining before its deletion. */
+        Write draining(String reason) {
+            return new Write(
+                    instance.withStatus(Status.DRAINING)
+                            .withDetails(instance.details().withReason(reason)),
+                    revision,
+                    false);
+        }
+
+        Write deletion() {
+            return new Write(instance, revision, true);
+        }
+
+        String key() {
+            return InstanceRecord.instanceKey(instance.service(), instance.id());
+        }
+
+        Stream<Op> operations() {
+            String endpoint = InstanceRecord.endpointKey(instance.service(), instance.id());
+            return Stream.of(
+                    deletes
+                            ? new Delete(key())
+                            : new Put(key(), InstanceRecord.encode(instance).encode(), 0),
+                    deletes || !instance.isEndpoint() || instance.port() == 0
+                            ? new Delete(endpoint)
+                            : new Put(
+                                    endpoint,
+                                    InstanceRecord.encodeEndpoint(instance).encode(),
+                                    0));
+        }
+    }
+
+    /** Returns a record of a source as the write that would repeat it; null for any other pair. */
+    static @Nullable Write own(String source, Pair pair) {
+        Instance instance =
+                pair.value().contains("\"imported\"") ? InstanceRecord.decodeOrNull(pair.key(), pair.value()) : null;
+        return instance != null
+                        && instance.details().imported()
+                        && instance.agent().id().equals(source)
+                ? new Write(instance, pair.modRevision(), false)
+                : null;
+    }
+
+    /** @param taken gets each instance whose id another owner has */
+    Future<Void> write(List<Write> writes, Consumer<Instance> taken) {
+        if (writes.isEmpty()) {
+            return Future.succeededFuture();
+        }
+        Promise<Void> done = Promise.promise();
+        writeFrom(0, writes, taken, done);
+        return done.future();
+    }
+
+    private void writeFrom(int first, List<Write> writes, Consumer<Instance> taken, Promise<Void> done) {
+        List<Write> batch = writes.subList(first, Math.min(first + BATCH, writes.size()));
+        send(batch)
+                .compose(result -> result.succeeded()
+                        ? Future.succeededFuture(result)
+                        : send(remaining(batch, result.found(), taken)))
+                .onFailure(done::fail)
+                .onSuccess(result -> {
+                    if (!result.succeeded()) {
+                        done.fail(new ReconcileQueue.Outdated());
+                    } else if (first + BATCH < writes.size()) {
+                        writeFrom(first + BATCH, writes, taken, done);
+                    } else {
+                        done.complete();
+                    }
+                });
+    }
+
+    private Future<KeyValue.TxnResult> send(List<Write> batch) {
+        List<Compare> conditions = new ArrayList<>(fence);
+        batch.forEach(write -> conditions.add(new Compare(write.key(), write.revision())));
+        List<Op> reads = batch.stream().<Op>map(write -> new Get(write.key())).toList();
+        return loop.withTimeout(
+                CALL_TIMEOUT_MS,
+                store.txn(conditions, batch.stream().flatMap(Write::operations).toList(), reads));
+    }
+
+    /** Returns the writes that are still needed, with the revisions that the store has. An invalid record has no owner. */
+    private List<Write> remaining(List<Write> batch, List<Pair> found, Consumer<Instance> taken) {
+        Map<String, Pair> pairs = found.stream().collect(Collectors.toMap(Pair::key, pair -> pair));
+        List<Write> remaining = new ArrayList<>();
+        for (Write write : batch) {
+            Pair pair = pairs.getOrDefault(write.key(), new Pair(write.key(), "", 0, 0, 0));
+            Instance stored = InstanceRecord.decodeOrNull(pair.key(), pair.value());
+            if (stored != null && own(source, pair) == null) {
+                taken.accept(stored);
+            } else if (write.deletes() || !write.instance().equals(stored)) {
+                remaining.add(new Write(write.instance(), pair.modRevision(), write.deletes()));
+            }
+        }
+        return remaining;
+    }
+}
