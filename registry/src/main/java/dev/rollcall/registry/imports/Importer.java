@@ -37,6 +37,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Any number of importers can run for a source. One is elected, if possible one that reaches the source. Confined to its loop.
  */
 public final class Importer {
+    /** The {@link #problem} at the start. */
+    public static final String NO_LIST = "no list yet";
+
     private static final RecorderElection.Delay DELAY = new RecorderElection.Delay(0, 200);
 
     private final EventLoopExecutor loop;
@@ -169,7 +172,7 @@ public final class Importer {
         if (election != null && election.isDenied()) {
             return "permission denied: let this user write " + ImportState.PREFIX + options.name() + "/";
         }
-        return stored == null || stateRevision < 0 ? "no list yet" : "";
+        return stored == null || stateRevision < 0 ? NO_LIST : "";
     }
 
     private boolean isNameTaken() {

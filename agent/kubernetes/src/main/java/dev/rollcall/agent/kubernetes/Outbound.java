@@ -1,0 +1,196 @@
+package dev.rollcall.agent.kubernetes;
+
+import dev.rollcall.agent.net.HostResolver;
+import dev.rollcall.agent.net.ResolvedHosts;
+import dev.rollcall.registry.imports.ReconcileQueue;
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.Target;
+import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.registry.table.Subscription;
+import dev.rollcall.registry.table.Targets;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Gives the Services that name a target their slices. Each replica follows the targets; the elected one writes. Confined to its loop. */
+final class Outbound {
+    private static final long REFRESH_MS = 10_000;
+
+    private final EventLoopExecutor loop;
+    private final KubernetesClient client;
+    private final EndpointTable table;
+    private final SyncOptions options;
+    private final BooleanSupplier mayWrite;
+    private final Problems problems;
+    private final HostResolver resolver;
+    private final ReconcileQueue queue;
+    private final Map<String, Followed> services = new HashMap<>();
+
+    Outbound(
+            EventLoopExecutor loop,
+            KubernetesClient client,
+            EndpointTable table,
+            SyncOptions options,
+            BooleanSupplier mayWrite,
+            Problems problems) {
+        this.loop = loop;
+        this.client = client;
+        this.table = table;
+        this.options = options;
+        this.mayWrite = mayWrite;
+        this.problems = problems;
+        this.resolver = HostResolver.ofEndpoints(loop.vertx());
+        this.queue = new ReconcileQueue(
+                loop, this::reconcile, (key, problem) -> problems.set(key, Problems.Kind.SlicesNotWritten, problem));
+        loop.vertx().setPeriodic(REFRESH_MS, id -> services.values().forEach(followed -> followed.hosts.refresh()));
+    }
+
+    void changed(String key, Watched watched) {
+        List<Slice> own = watched.slices().values().stream()
+                .map(SliceInstances::slice)
+                .filter(slice -> slice.manager().equals(options.manager()))
+                .toList();
+        Followed followed = services.computeIfAbsent(key, absent -> new Followed(watched.service()));
+        followed.update(watched.service(), own);
+        if (own.isEmpty() && watched.service().asked().target().isEmpty()) {
+            services.remove(key);
+            problems.set(key, Problems.Kind.InstanceLeftOut, "");
+        } else {
+            queue.add(key);
+        }
+    }
+
+    void reconcileAll() {
+        services.keySet().forEach(queue::add);
+    }
+
+    private Future<?> reconcile(String key) {
+        Followed followed = services.get(key);
+        if (followed == null) {
+            return Future.succeededFuture();
+        }
+        List<Target> target = followed.service.asked().target();
+        if (target.isEmpty()) {
+            return write(followed, List.of());
+        }
+        if (followed.subscription == null) {
+            followed.subscription =
+                    Targets.OF_PROCESS.subscribe(target, table::subscribe, (chosen, view, reset) -> queue.add(key));
+        }
+        if (!table.ready().succeeded() || table.isOutdated()) {
+            return Future.failedFuture(new ReconcileQueue.Outdated());
+        }
+        return Targets.find(target, table::find)
+                .compose(found -> target.equals(followed.service.asked().target())
+                        ? plan(followed, found)
+                        : Future.succeededFuture());
+    }
+
+    private Future<?> plan(Followed followed, Targets.Resolved found) {
+        if (found.whole().isLeftOut()) {
+            return Future.failedFuture("the sync has no room for the instances of the target: give it more memory");
+        }
+        ServiceView all = found.view();
+        ServiceView view = all.with(all.instances().stream()
+                .filter(one -> !one.details().imported() || !one.agent().id().equals(options.cluster()))
+                .toList());
+        followed.hosts.follow(view.instances().stream().map(Instance::address).toList());
+        // After a restart, the slices have addresses of names that are still being resolved.
+        followed.resolved |= !followed.hosts.isPending();
+        if (!followed.resolved) {
+            return Future.succeededFuture();
+        }
+        SlicePlan plan =
+                new SlicePlan(followed.service, view, !found.target().port().isEmpty(), followed.hosts::addressOf);
+        if (!followed.hosts.isPending()) {
+            problems.set(
+                    followed.service.key(),
+                    Problems.Kind.InstanceLeftOut,
+                    view.instances().isEmpty()
+                            ? "the target has no instance outside this cluster: compare " + Annotations.TARGET
+                                    + " with 'rollcall services'"
+                            : plan.problem());
+        }
+        return write(followed, plan.slices(options.manager()));
+    }
+
+    /** Creates first and deletes last, so that an endpoint that moves is always in some slice. */
+    private Future<?> write(Followed followed, List<Slice> wanted) {
+        KubeService service = followed.service;
+        var api = client.discovery().v1().endpointSlices().inNamespace(service.namespace());
+        Map<String, Slice> unwanted = followed.slices.stream().collect(Collectors.toMap(Slice::name, slice -> slice));
+        List<Runnable> calls = new ArrayList<>();
+        for (Slice slice : wanted) {
+            Slice stored = unwanted.remove(slice.name());
+            if (stored == null) {
+                calls.add(0, () -> api.resource(slice.encode(service, null)).create());
+            } else if (!stored.ports().equals(slice.ports())
+                    || !stored.members().equals(slice.members())) {
+                calls.add(() -> api.resource(slice.encode(service, stored)).update());
+            }
+        }
+        unwanted.values()
+                .forEach(slice -> calls.add(() -> api.withName(slice.name()).delete()));
+        return calls.isEmpty() || !mayWrite.getAsBoolean()
+                ? Future.succeededFuture()
+                : loop.vertx().executeBlocking(Executors.callable(() -> runAll(calls)), false);
+    }
+
+    /** A slice that is refused, for example by a quota, must not keep a dead instance in another. */
+    private static void runAll(List<Runnable> calls) {
+        RuntimeException failure = null;
+        for (Runnable call : calls) {
+            try {
+                call.run();
+            } catch (KubernetesClientException refused) {
+                failure = refused.getCode() == 404 || refused.getCode() == 409
+                        ? new ReconcileQueue.Outdated()
+                        : new IllegalStateException(KubeClients.reason(refused));
+                if (refused.getCode() != 403 && refused.getCode() != 422) {
+                    break;
+                }
+            }
+        }
+        if (failure != null) {
+            throw failure;
+        }
+    }
+
+    private final class Followed {
+        final ResolvedHosts hosts;
+        KubeService service;
+        List<Slice> slices = List.of();
+
+        @Nullable
+        Subscription subscription;
+
+        boolean resolved;
+
+        Followed(KubeService service) {
+            this.service = service;
+            // The plan reports a name without an address.
+            this.hosts = new ResolvedHosts(warning -> {}, resolver::resolveName, () -> queue.add(service.key()));
+        }
+
+        void update(KubeService next, List<Slice> own) {
+            if (subscription != null
+                    && !next.asked().target().equals(service.asked().target())) {
+                subscription.close();
+                subscription = null;
+                resolved = false;
+            }
+            service = next;
+            slices = own;
+        }
+    }
+}

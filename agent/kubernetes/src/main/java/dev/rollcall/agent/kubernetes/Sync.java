@@ -1,0 +1,170 @@
+package dev.rollcall.agent.kubernetes;
+
+import dev.rollcall.agent.net.HostResolver;
+import dev.rollcall.registry.imports.Importer;
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.OnDemand;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Passes what Kubernetes has to both directions. Created on its loop, and confined to it except as the listener of the watch. */
+final class Sync implements ClusterWatch.Listener, Importer.Source {
+    private static final long REPORT_MS = 1_000;
+
+    private final EventLoopExecutor loop;
+    private final Map<String, Watched> services = new HashMap<>();
+    private final Map<String, Claims> claims = new HashMap<>();
+    private final Importer importer;
+    private final Problems problems;
+    private final SyncStatus status;
+    private final @Nullable Outbound outbound;
+    private String identity = "";
+
+    /** Starts to follow the store. */
+    Sync(EventLoopExecutor loop, KubernetesClient client, KeyValue store, SyncOptions options) {
+        this.loop = loop;
+        String replica = Objects.requireNonNullElse(System.getenv("HOSTNAME"), "sync");
+        this.importer = new Importer(
+                loop, store, new Importer.Options(options.cluster(), replica, options.expireAfter()), this);
+        this.problems = new Problems(loop, client, services);
+        this.status = new SyncStatus(importer, problems, client.getMasterUrl().getHost());
+        this.outbound = options.direction() == SyncOptions.Direction.in
+                ? null
+                : new Outbound(loop, client, startTable(loop.vertx(), store), options, this::mayWrite, problems);
+        importer.start();
+        loop.vertx().setPeriodic(REPORT_MS, id -> {
+            status.logChanges();
+            if (mayWrite()) {
+                problems.report();
+            }
+        });
+    }
+
+    private static EndpointTable startTable(Vertx vertx, KeyValue store) {
+        EndpointTable table = EndpointTable.withProtection(vertx, store, HostResolver.ofSuspects(vertx)::resolve)
+                .onDemand(new OnDemand(() -> true, true, Set.of(), null));
+        table.start();
+        return table;
+    }
+
+    SyncStatus status() {
+        return status;
+    }
+
+    Future<Void> close() {
+        return importer.close();
+    }
+
+    private boolean mayWrite() {
+        return importer.isActive() && isCurrent();
+    }
+
+    @Override
+    public void listed(Map<String, Watched> all, String ofCluster) {
+        loop.run(() -> {
+            Map<String, Watched> changes = new HashMap<>(all);
+            services.forEach((key, old) -> changes.putIfAbsent(
+                    key,
+                    new Watched(
+                            KubeService.absent(
+                                    old.service().namespace(), old.service().name()),
+                            Map.of())));
+            changes.forEach(this::apply);
+            identity = ofCluster;
+            status.setKubernetesProblem("");
+            importer.listed();
+        });
+    }
+
+    @Override
+    public void changed(Map<String, Watched> changes) {
+        loop.run(() -> changes.forEach(this::apply));
+    }
+
+    @Override
+    public void failed(String reason) {
+        loop.run(() -> status.setKubernetesProblem(reason));
+    }
+
+    private void apply(String key, Watched watched) {
+        Watched before = watched.isEmpty() ? services.remove(key) : services.put(key, watched);
+        String name = watched.service().asked().label();
+        String former = before == null ? "" : before.service().asked().label();
+        if (!former.isEmpty() && !former.equals(name)) {
+            claims.computeIfPresent(former, (same, others) -> {
+                others.remove(key);
+                return others.services().isEmpty() ? null : others;
+            });
+            problems.set(key, Problems.Kind.NotRegistered, "");
+            importer.changed(former);
+        }
+        if (!name.isEmpty()) {
+            claims.computeIfAbsent(name, absent -> new Claims()).put(watched);
+            importer.changed(name);
+        }
+        problems.set(key, Problems.Kind.NotSynced, watched.problem());
+        if (watched.isEmpty()) {
+            problems.set(key, Problems.Kind.SlicesNotWritten, "");
+        }
+        if (outbound != null) {
+            outbound.changed(key, watched);
+        }
+    }
+
+    @Override
+    public boolean isCurrent() {
+        return status.hasKubernetes();
+    }
+
+    @Override
+    public String identity() {
+        return identity;
+    }
+
+    @Override
+    public Set<String> services() {
+        return claims.keySet();
+    }
+
+    @Override
+    public Collection<Instance> instancesOf(String service, Stream<Instance> stored) {
+        Claims asking = claims.get(service);
+        importer.notes().compute(service, (same, note) -> asking == null ? null : asking.decide(note, stored));
+        return asking == null ? List.of() : asking.instances();
+    }
+
+    @Override
+    public void written(String service, String problem) {
+        Claims asking = claims.getOrDefault(service, new Claims());
+        // An outage of the store is not the problem of each Service.
+        String own = problem.isEmpty() || !importer.problem().isEmpty()
+                ? ""
+                : "cannot write the instances of " + service + ": " + problem
+                        + (problem.endsWith("permission denied")
+                                ? "; let the user of the sync register that name"
+                                : "");
+        for (KubeService one : asking.services()) {
+            String refusal = asking.refusal(one);
+            problems.set(one.key(), Problems.Kind.NotRegistered, refusal.isEmpty() ? own : refusal);
+        }
+    }
+
+    @Override
+    public void electionChanged() {
+        if (outbound != null) {
+            outbound.reconcileAll();
+        }
+    }
+}

@@ -1,0 +1,65 @@
+package dev.rollcall.agent.kubernetes;
+
+import dev.rollcall.agent.call.Backend;
+import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.keyvalue.EtcdKeyValue;
+import dev.rollcall.agent.net.HostResolver;
+import dev.rollcall.net.Authority;
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.file.FileSystemOptions;
+import io.vertx.core.http.HttpServer;
+import io.vertx.core.http.HttpServerOptions;
+import java.nio.file.Path;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the sync until the process is stopped. */
+final class SyncProcess {
+    private static final int IDLE_SECONDS = 60;
+    private static final int WORKERS = 10;
+
+    private SyncProcess() {}
+
+    /**
+     * @param listen null for no server
+     * @throws IllegalArgumentException if an option is invalid
+     */
+    static void run(
+            SyncOptions options,
+            @Nullable Path kubeconfig,
+            @Nullable Authority listen,
+            Function<Vertx, Backend> backends) {
+        HostResolver.shortenJvmCache();
+        KubernetesClient client = KubeClients.create(kubeconfig);
+        Vertx vertx = Vertx.vertx(new VertxOptions()
+                .setEventLoopPoolSize(1)
+                .setWorkerPoolSize(WORKERS)
+                .setUseDaemonThread(true)
+                .setAddressResolverOptions(HostResolver.vertxOptions())
+                .setFileSystemOptions(
+                        new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false)));
+        Backend backend = backends.apply(vertx);
+        EventLoopExecutor loop = new EventLoopExecutor(vertx);
+        Sync sync = loop.call(() -> Future.succeededFuture(
+                        new Sync(loop, client, new EtcdKeyValue(new EtcdClient(vertx, backend)), options)))
+                .await();
+        Runtime.getRuntime()
+                .addShutdownHook(new Thread(() -> loop.call(sync::close).await(), "sync-shutdown"));
+        if (listen != null) {
+            loop.call(() -> serve(vertx, listen, sync.status())).await();
+        }
+        new ClusterWatch(client, options, sync).run();
+    }
+
+    private static Future<HttpServer> serve(Vertx vertx, Authority address, SyncStatus status) {
+        return vertx.createHttpServer(new HttpServerOptions().setIdleTimeout(IDLE_SECONDS))
+                .requestHandler(status::handle)
+                .listen(address.port(), address.host())
+                .recover(cause -> Future.failedFuture(
+                        new IllegalArgumentException("--listen " + address + ": " + cause.getMessage())));
+    }
+}

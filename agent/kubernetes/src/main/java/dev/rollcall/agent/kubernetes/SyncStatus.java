@@ -1,0 +1,80 @@
+package dev.rollcall.agent.kubernetes;
+
+import dev.rollcall.agent.metrics.Metrics;
+import dev.rollcall.net.text.PlainText;
+import dev.rollcall.registry.imports.Importer;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpServerResponse;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/** Shows whether the sync works: in the log, to probes and as metrics. Confined to the loop of the sync. */
+final class SyncStatus {
+    private static final Logger LOG = LoggerFactory.getLogger(SyncStatus.class);
+
+    private final Importer importer;
+    private final String server;
+    private final Metrics metrics = new Metrics();
+    private String kubernetesProblem = Importer.NO_LIST;
+    private String logged = "";
+
+    SyncStatus(Importer importer, Problems problems, String server) {
+        this.importer = importer;
+        this.server = server;
+        String connected = "1 if the sync has a complete list of that side, and receives its changes.";
+        metrics.gauge("rollcall_sync_connected", connected, () -> hasKubernetes() ? 1 : 0, "side", "kubernetes");
+        metrics.gauge(
+                "rollcall_sync_connected", connected, () -> importer.problem().isEmpty() ? 1 : 0, "side", "store");
+        metrics.gauge("rollcall_sync_active", "1 if this replica is elected.", () -> importer.isActive() ? 1 : 0);
+        metrics.gauge(
+                "rollcall_sync_instances", "Instances of this Kubernetes cluster in the store.", importer::instances);
+        metrics.gauge(
+                "rollcall_sync_problems",
+                "Services that are not synced as they ask; 0 unless this replica is elected.",
+                () -> importer.isActive() ? (double) problems.count() : 0);
+    }
+
+    /** @param problem empty if there is none */
+    void setKubernetesProblem(String problem) {
+        kubernetesProblem = problem;
+    }
+
+    boolean hasKubernetes() {
+        return kubernetesProblem.isEmpty();
+    }
+
+    private boolean isReady() {
+        return hasKubernetes() && importer.problem().isEmpty();
+    }
+
+    private String text() {
+        if (isReady()) {
+            return importer.isActive()
+                    ? "syncing with Kubernetes at " + server
+                    : "standing by until this replica is elected";
+        }
+        return PlainText.escape("waiting for "
+                + (hasKubernetes()
+                        ? "the store: " + importer.problem()
+                        : "Kubernetes at " + server + ": " + kubernetesProblem));
+    }
+
+    void logChanges() {
+        if (!text().equals(logged)) {
+            logged = text();
+            LOG.atLevel(isReady() || logged.endsWith(Importer.NO_LIST) ? Level.INFO : Level.WARN)
+                    .log("{}", logged);
+        }
+    }
+
+    void handle(HttpServerRequest request) {
+        HttpServerResponse response = request.response().putHeader("content-type", Metrics.CONTENT_TYPE);
+        switch (String.valueOf(request.path())) {
+            case "/livez" -> response.end("ok\n");
+            case "/readyz" -> response.setStatusCode(isReady() ? 200 : 503).end(text() + "\n");
+            case "/metrics" -> response.end(metrics.page());
+            default -> response.setStatusCode(404).end("use /livez, /readyz or /metrics\n");
+        }
+    }
+}
